@@ -1,4 +1,4 @@
-# The Global State image; see docs/containers.md.
+# The Global State image; see docs/operations/containers.md.
 #   docker build -f Containerfile -t globalstate .
 ARG BASE=docker.io/library/debian:12-slim
 
@@ -10,8 +10,9 @@ RUN apt-get update \
         $(awk '$1 == "run" || $1 == "image" { print $2 }' /source/deploy/packages.txt)
 
 FROM packages AS program
-# Debian's GCC is too old for C23.
-RUN DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends clang-22
+# Debian's GCC is too old for C23. The other packages serve the profile-guided optimization.
+RUN DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
+    clang-22 libclang-rt-22-dev llvm-22 postgresql
 COPY VERSION meson.build meson_options.txt /source/
 COPY include /source/include
 COPY crdt /source/crdt
@@ -19,10 +20,10 @@ COPY gossip /source/gossip
 COPY sql /source/sql
 COPY clients/c /source/clients/c
 COPY node /source/node
-COPY deploy/production.env /source/deploy/
-RUN CC=clang-22 meson setup --buildtype=release -Dtests=false /build /source \
-    && meson compile -C /build globalstate \
-    && cp /build/node/cli/globalstate /globalstate
+COPY deploy/production.env deploy/optimize.sh deploy/training.py /source/deploy/
+COPY tests/python /source/tests/
+COPY tests/support /source/tests/support
+RUN CC=clang-22 /source/deploy/optimize.sh /build && mv /build/globalstate /globalstate && rm -r /build
 
 FROM packages AS files
 COPY deploy /source/deploy

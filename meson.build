@@ -23,6 +23,13 @@ add_project_arguments(
 if get_option('b_sanitize') != 'none'
   add_project_arguments('-fno-sanitize-recover=all', language: 'c')
 endif
+if get_option('b_pgo') == 'generate' # See deploy/optimize.sh.
+  add_project_arguments('-fprofile-update=atomic', language: 'c')
+elif get_option('b_pgo') == 'use' and cc.get_id() == 'gcc'
+  # By default, GCC optimizes for size all code that the training omits, and the last 1% of the code that it runs.
+  add_project_arguments('-fprofile-partial-training', language: 'c')
+  add_project_link_arguments('--param=hot-bb-count-ws-permille=999', language: 'c')
+endif
 if get_option('tests') and cc.get_linker_id() == 'ld.lld'
   add_project_link_arguments('-Wl,-O0,--threads=1', language: 'c') # Both shorten each of the hundreds of small links.
 endif

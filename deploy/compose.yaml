@@ -1,4 +1,4 @@
-# Three regions on one machine, each with its own PostgreSQL and Redis; see docs/containers.md.
+# Three regions on one machine, each with its own PostgreSQL and Redis; see docs/operations/containers.md.
 #   docker compose -f deploy/compose.yaml up --wait
 # This is a demo: the regions share one volume of secrets, and only this machine can reach the published ports.
 name: globalstate

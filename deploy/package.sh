@@ -3,7 +3,7 @@
 # Builds a Debian package in FOLDER (default: var/package) and prints its path. The package contains the program, a
 # systemd unit, a backup timer, a settings file in /etc/globalstate, a man page, bash completion, the manual, and
 # globalstate-demo (deploy/demo.sh). A second package in FOLDER, globalstate-dbgsym, has the program's debug symbols.
-#   --binary FILE       Package this executable instead of building one.
+#   --binary FILE       Package this executable instead of building one with deploy/optimize.sh.
 #   --version VERSION   Set the package version (default: the program's version).
 set -euo pipefail
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
@@ -37,18 +37,6 @@ read_arguments() {
         esac
         shift
     done
-}
-
-# A build of its own: optimised, and without the tests.
-build() {
-    local build="$root/var/package-build" log="$root/var/package-build.log"
-    mkdir -p "$root/var"
-    if [[ ! -f $build/build.ninja ]]; then
-        meson setup --buildtype=release -Dtests=false "$build" "$root" >"$log" 2>&1 || die "setup failed; see $log"
-    fi
-    meson configure -Ddebug=true "$build" >"$log" 2>&1 || die "setup failed; see $log"
-    meson compile -C "$build" globalstate >"$log" 2>&1 || die "the build failed; see $log"
-    binary="$build/node/cli/globalstate"
 }
 
 # The packages that have the libraries the program was linked with, at least as new as here.
@@ -139,8 +127,8 @@ main() {
     read_arguments "$@"
     command -v dpkg-deb >/dev/null || die "dpkg-deb is missing; run this script on Debian"
     if [[ -z $binary ]]; then
-        packages_ensure run || exit 1
-        build
+        packages_ensure postgres || exit 1
+        binary=$("$root/deploy/optimize.sh")
     fi
     [[ -x $binary ]] || die "$binary is not an executable file"
     version=${version:-$("$binary" --version | awk '{ print $2 }')}

@@ -1,6 +1,6 @@
 #!/bin/sh
 # usage: deploy/router.sh [--resolve] [FILE]
-# Prints the HAProxy configuration that routes one region's requests to its shards (docs/shards.md). FILE, or the
+# Prints the HAProxy configuration that routes one region's requests to its shards (shards.md). FILE, or the
 # standard input, has one line for each shard, in order: its number and its SERVER_ADDR, and then the word "standby" and
 # the SERVER_ADDR of its second process, if it has one. A "#" starts a comment.
 #     0 10.0.0.1:8087 standby 10.0.0.2:8087

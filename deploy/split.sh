@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Splits the stopped demo cluster into more shards, with the steps of docs/shards.md. To be sourced by up.sh, after
+# Splits the stopped demo cluster into more shards, with the steps of shards.md. To be sourced by up.sh, after
 # nodes.sh, postgres.sh and layout.sh.
 # During a split, the file var/cluster/split has the new number of shards. Once all stores are copied, it also has the
 # split's name. The next run of up.sh uses the file to finish an interrupted split.

@@ -9,7 +9,7 @@
 #   --postgres      Use a private PostgreSQL server in var/cluster/postgres/ instead of SQLite, with one database per
 #                   region and shard. The first run selects the store permanently.
 #   --redis         Start one Redis per region to cache state that is evicted from memory. Later runs keep using it.
-#   --shards N      Run 2 to 4 shards (docs/shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
+#   --shards N      Run 2 to 4 shards (shards.md). Shard I of a region uses the region's ports + 30 * (I + 1), and
 #                   the router (HAProxy) serves its HTTP port. Replays nothing. A stopped cluster with fewer
 #                   shards is split. Later runs keep the shards.
 #   --standby       Run each region as two processes, `a` and `b`, of which one is active. HAProxy serves the region's
@@ -318,8 +318,8 @@ start_proxies() {
 }
 
 show_lines_to_try() {
-    local token battles='' more=docs/tour.md
-    if has_shards; then more=docs/shards.md; fi
+    local token battles='' more=docs/guides/tour.md
+    if has_shards; then more=docs/operations/shards.md; fi
     printf -v token '%q' "$cluster/token"
     if [[ $(cat "$cluster/replayed" 2>/dev/null) == "done" ]]; then
         battles=$'\n'"    curl -s -H \"Authorization: Bearer \$TOKEN\" $(node_url eu-west)/state/world/arena"

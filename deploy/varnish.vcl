@@ -1,4 +1,4 @@
-# Varnish 7 configuration that caches the public state of one region's node. See docs/edge.md for the setup.
+# Varnish 7 configuration that caches the public state of one region's node. See docs/guides/edge.md for the setup.
 #
 #   varnishd -f /etc/varnish/globalstate.vcl -a :6081 -a purge=127.0.0.1:6083 -s malloc,256m
 #

@@ -16,9 +16,9 @@ struct gs_attestation {
     uint8_t signature[GS_SIGNATURE_SIZE];
 };
 
-/* Signs: everything but `signature` is set; `keys` are those of `key`. 0 or GS_ENOMEM. */
-int gs_attestation_sign(struct gs_attestation *attestation, const gs_cluster *cluster, const struct gs_key_pair *keys);
-/* 0, GS_ESIGNATURE or GS_ENOMEM. */
+/* Signs: everything but `signature` is set; `keys` are those of `key`. */
+void gs_attestation_sign(struct gs_attestation *attestation, const gs_cluster *cluster, const struct gs_key_pair *keys);
+/* 0 or GS_ESIGNATURE. */
 int gs_attestation_verify(const struct gs_attestation *attestation, const gs_cluster *cluster);
 
 #endif

@@ -138,7 +138,7 @@ void gs_batch_dep(const struct gs_batch_head *head, uint32_t index, struct gs_he
 /* Decodes the events of a verified batch into `arena`; they borrow from the batch's bytes. Checks everything that needs
  * no state: counts, clocks rising within the head's range, ids, aggregates named once an event, dots rising through an
  * event, own dots not beyond the delta's past (GS_EOVERCLAIM). Claims of foreign dots need all deps so far and are the
- * replica core's to check. `ret_events` has head->count entries. GS_EFORMAT, GS_ETOOBIG, GS_EOVERCLAIM, GS_ENOMEM; what
+ * replica core's to check. `ret_events` has head->count entries. GS_EFORMAT, GS_ETOOBIG, GS_EOVERCLAIM; what
  * `arena` then holds is waste. */
 int gs_batch_decode(const struct gs_batch_head *head, struct gs_arena *arena, struct gs_event **ret_events);
 
@@ -176,8 +176,8 @@ void gs_batch_writer_begin(struct gs_batch_writer *writer, const gs_origin *orig
 /* Encodes and appends one event; seq must be first_seq + count and the clock greater than the last. If `detached` is
  * not empty, it is hashed here and `detached_hash` is ignored; if it is empty and has_detached is set, the data was
  * erased and only `detached_hash` goes in. On failure the writer is as before. GS_EINVAL: gs_batch_decode would refuse
- * the event; GS_ETOOBIG: it is larger than a cap (it never fits); GS_EBUSY: the batch has no room left (seal it first);
- * GS_ENOMEM. */
+ * the event; GS_ETOOBIG: it is larger than a cap (it never fits); GS_EBUSY: the batch has no room left (seal it first).
+ */
 int gs_batch_writer_add(struct gs_batch_writer *writer, const struct gs_event *event);
 /* What gs_batch_seal needs besides the events. */
 struct gs_batch_seal_input {
@@ -190,7 +190,7 @@ struct gs_batch_seal_input {
 };
 /* Appends the signed record (batch and detached data) to `ret_record`, sets `ret_hash`, and begins the writer anew at
  * the next seq. GS_EINVAL: no events, or an input that peers would refuse (deps out of order, prev_hash missing or too
- * much, an origin that is not of this key and incarnation); GS_ENOMEM. On failure nothing has changed. */
+ * much, an origin that is not of this key and incarnation). On failure nothing has changed. */
 int gs_batch_seal(struct gs_batch_writer *writer, const struct gs_batch_seal_input *input, struct gs_buffer *ret_record,
                   gs_hash *ret_hash);
 void gs_batch_writer_close(struct gs_batch_writer *writer);
@@ -212,7 +212,7 @@ int gs_record_read(struct gs_reader *reader, struct gs_record *ret_record);
  *
  * Sealed changes are decoded here, into the arena that was passed to gs_batch_decode, which must not have moved. One
  * that has neither its bytes nor a removal proof is GS_ESIGNATURE. Proofs are not verified (gs_removals_verify). The
- * call can also fail with GS_ENOMEM then, and must not be repeated for the same events. */
+ * call must then not be repeated for the same events. */
 int gs_record_attach(const struct gs_record *record, struct gs_event *events, uint32_t count);
 /* For readers that need the deltas but not the data: gs_record_attach if an event is sealed, otherwise nothing. */
 int gs_record_attach_sealed(const struct gs_record *record, struct gs_event *events, uint32_t count);

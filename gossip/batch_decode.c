@@ -10,9 +10,6 @@ static int compare_origins(const void *a, const void *b) {
 /* No origin may have two numbers, the batch's own included: a dot has one encoding. */
 static int check_origins(const gs_origin *origins, uint32_t count, struct gs_arena *arena) {
     gs_origin *sorted = gs_arena_copy(arena, origins, count * sizeof *origins);
-    if (sorted == NULL) {
-        return GS_ENOMEM;
-    }
     qsort(sorted, count, sizeof *sorted, compare_origins);
     for (uint32_t i = 1; i < count; i++) {
         if (gs_origin_equal(&sorted[i - 1], &sorted[i])) {
@@ -29,9 +26,6 @@ static int read_origins(struct gs_reader *reader, const gs_origin *own, struct g
         return reader->error;
     }
     gs_origin *origins = gs_arena_alloc(arena, count * sizeof *origins);
-    if (origins == NULL) {
-        return GS_ENOMEM;
-    }
     origins[0] = *own;
     for (uint32_t i = 1; i < count; i++) {
         gs_read_bin_exact(reader, origins[i].bytes, GS_ORIGIN_SIZE);
@@ -74,9 +68,6 @@ int gs_batch_decode(const struct gs_batch_head *head, struct gs_arena *arena, st
         return GS_EFORMAT;
     }
     struct gs_event *events = gs_arena_alloc(arena, head->count * sizeof *events);
-    if (events == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < head->count; i++) {
         error = gs_event_decode(&reader, head, head->first_seq + i, &table, arena, &events[i]);
         if (error != 0) {

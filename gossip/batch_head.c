@@ -7,9 +7,6 @@ enum { ORIGIN_AT = 17, MIN_SIZE = GS_BATCH_HEAD_SIZE + GS_SIGNATURE_SIZE };
 
 void gs_batch_head_write(const struct gs_batch_head *head, struct gs_buffer *out) {
     uint8_t *at = gs_buffer_reserve(out, GS_BATCH_HEAD_SIZE);
-    if (at == NULL) {
-        return;
-    }
     at[0] = GS_BATCH_VERSION;
     memcpy(at + 1, head->cluster.bytes, GS_CLUSTER_SIZE);
     memcpy(at + ORIGIN_AT, head->origin.bytes, GS_ORIGIN_SIZE);

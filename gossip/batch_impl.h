@@ -21,8 +21,8 @@ void gs_batch_dep_write(const struct gs_head *dep, struct gs_buffer *out);
  * nothing is ever signed that a peer would refuse. GS_EFORMAT, GS_ETOOBIG, GS_EOVERCLAIM. */
 int gs_event_check(const struct gs_event *event, const gs_origin *origin);
 
-/* Appends one event, which gs_event_check accepts. `detached_hash` is NULL if nothing travels beside it. GS_ENOMEM or
- * what gs_delta_encode says; then `out` and `table` may hold a part. */
+/* Appends one event, which gs_event_check accepts. `detached_hash` is NULL if nothing travels beside it. Fails like
+ * gs_delta_encode; then `out` and `table` may hold a part. */
 int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_hash *detached_hash,
                     struct gs_origin_table *table, struct gs_buffer *out);
 
@@ -33,7 +33,7 @@ void gs_event_encode_head(const struct gs_event *event, gs_hlc clock_first, cons
 void gs_event_encode_names(const struct gs_event_change *change, struct gs_buffer *out);
 
 /* Reads and checks one event of `origin`, numbered `seq`, whose memory is in `arena` and which borrows from the reader.
- * GS_EFORMAT, GS_ETOOBIG, GS_EOVERCLAIM, GS_ENOMEM. */
+ * GS_EFORMAT, GS_ETOOBIG, GS_EOVERCLAIM. */
 int gs_event_decode(struct gs_reader *reader, const struct gs_batch_head *head, uint64_t seq,
                     const struct gs_origin_table *table, struct gs_arena *arena, struct gs_event *ret_event);
 

@@ -35,8 +35,8 @@ static void write_body(const struct gs_batch_writer *writer, struct gs_buffer *o
 }
 
 /* Appends the signed batch to the empty `out`. */
-static int write_batch(const struct gs_batch_writer *writer, const struct gs_batch_seal_input *input,
-                       struct gs_buffer *out, gs_hash *ret_hash) {
+static void write_batch(const struct gs_batch_writer *writer, const struct gs_batch_seal_input *input,
+                        struct gs_buffer *out, gs_hash *ret_hash) {
     struct gs_batch_head head = {
         .cluster = input->cluster,
         .origin = writer->origin,
@@ -54,44 +54,28 @@ static int write_batch(const struct gs_batch_writer *writer, const struct gs_bat
     }
     size_t body_at = out->length;
     write_body(writer, out);
-    if (out->failed != 0) {
-        return out->failed;
-    }
     gs_put_be(out->bytes + GS_BATCH_BODY_LENGTH_AT, out->length - body_at, 4);
     gs_hash hash;
     gs_hash_bytes(GS_BATCH_PERSONAL, out->bytes, out->length, &hash);
     uint8_t *signature = gs_buffer_reserve(out, GS_SIGNATURE_SIZE);
-    if (signature == NULL) {
-        return out->failed;
-    }
     gs_sign(input->keys, GS_BATCH_CONTEXT, &hash, signature);
     *ret_hash = hash;
-    return 0;
 }
 
 int gs_batch_seal(struct gs_batch_writer *writer, const struct gs_batch_seal_input *input, struct gs_buffer *ret_record,
                   gs_hash *ret_hash) {
-    int error = ret_record->failed != 0 ? ret_record->failed : check_input(writer, input);
+    int error = check_input(writer, input);
     if (error != 0) {
         return error;
     }
     struct gs_buffer batch = {.memory = ret_record->memory};
     gs_hash hash;
-    const size_t length = ret_record->length;
-    error = write_batch(writer, input, &batch, &hash);
-    if (error == 0) {
-        gs_write_array(ret_record, 2);
-        gs_write_bin(ret_record, batch.bytes, batch.length);
-        gs_write_array(ret_record, 2 * writer->detached_count);
-        gs_buffer_append(ret_record, writer->detached.bytes, writer->detached.length);
-        error = ret_record->failed;
-    }
+    write_batch(writer, input, &batch, &hash);
+    gs_write_array(ret_record, 2);
+    gs_write_bin(ret_record, batch.bytes, batch.length);
+    gs_write_array(ret_record, 2 * writer->detached_count);
+    gs_buffer_append(ret_record, writer->detached.bytes, writer->detached.length);
     gs_buffer_close(&batch);
-    if (error != 0) {
-        ret_record->length = length;
-        ret_record->failed = 0;
-        return error;
-    }
     gs_batch_writer_begin(writer, &writer->origin, writer->first_seq + writer->count);
     *ret_hash = hash;
     return 0;

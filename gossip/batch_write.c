@@ -68,9 +68,7 @@ static int append_event(struct gs_batch_writer *writer, const struct gs_event *e
         gs_write_bin(&writer->detached, event->detached.bytes, event->detached.length);
         writer->detached_count++;
     }
-    int error =
-        gs_event_encode(event, clock_first, event->has_detached ? &hash : NULL, &writer->origins, &writer->events);
-    return error != 0 ? error : writer->detached.failed;
+    return gs_event_encode(event, clock_first, event->has_detached ? &hash : NULL, &writer->origins, &writer->events);
 }
 
 static bool has_room(const struct gs_batch_writer *writer) {
@@ -82,7 +80,6 @@ static bool has_room(const struct gs_batch_writer *writer) {
 
 static void roll_back(struct gs_buffer *buffer, size_t length) {
     buffer->length = length;
-    buffer->failed = 0;
 }
 
 int gs_batch_writer_add(struct gs_batch_writer *writer, const struct gs_event *event) {

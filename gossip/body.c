@@ -17,9 +17,6 @@ int gs_body_read_vector(struct gs_reader *reader, struct gs_vector *ret_vector) 
         return reader->error;
     }
     struct gs_head *heads = calloc(count, sizeof *heads);
-    if (heads == NULL) {
-        return GS_ENOMEM;
-    }
     *ret_vector = (struct gs_vector){.heads = heads, .count = count, .capacity = count};
     for (uint32_t i = 0; i < count; i++) {
         gs_read_bin_exact(reader, heads[i].origin.bytes, GS_ORIGIN_SIZE);
@@ -69,9 +66,6 @@ int gs_body_read_prefixes(struct gs_reader *reader, uint32_t max, struct gs_comp
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     struct gs_compare_prefix *prefixes = calloc(count, sizeof *prefixes);
-    if (prefixes == NULL) {
-        return GS_ENOMEM;
-    }
     *ret_prefixes = prefixes;
     *ret_count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {

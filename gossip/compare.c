@@ -60,9 +60,6 @@ static int read_nodes(struct gs_reader *reader, struct gs_compare *compare) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     compare->children = calloc(count, sizeof *compare->children);
-    if (compare->children == NULL) {
-        return GS_ENOMEM;
-    }
     compare->count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         read_children(reader, &compare->children[i]);
@@ -76,9 +73,6 @@ static int read_states(struct gs_reader *reader, struct gs_compare *compare) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     compare->states = calloc(flat / 2, sizeof *compare->states);
-    if (compare->states == NULL) {
-        return GS_ENOMEM;
-    }
     compare->count = flat / 2;
     for (uint32_t i = 0; i < compare->count && reader->error == 0; i++) {
         compare->states[i].name = gs_read_bin(reader, 2 * GS_ID_BYTES_MAX + 1);

@@ -78,7 +78,7 @@ struct gs_compare {
     enum gs_compare_end end;              /* END */
 };
 
-/* Decodes a body. GS_EFORMAT, GS_ETOOBIG, GS_ENOMEM. */
+/* Decodes a body. GS_EFORMAT, GS_ETOOBIG. */
 int gs_compare_decode(struct gs_slice body, struct gs_compare *ret_compare);
 void gs_compare_close(struct gs_compare *compare);
 

@@ -13,17 +13,17 @@ enum {
 void gs_compress(struct gs_buffer *message) {
     struct gs_buffer packed = {.memory = message->memory};
     size_t bound = ZSTD_compressBound(message->length);
-    if (message->failed != 0 || message->length < GS_COMPRESS_MIN || ZSTD_isError(bound)) {
+    if (message->length < GS_COMPRESS_MIN || ZSTD_isError(bound)) {
         return;
     }
     struct gs_buffer frame = {.memory = message->memory};
     uint8_t *room = gs_buffer_reserve(&frame, bound);
-    size_t length = room != NULL ? ZSTD_compress(room, bound, message->bytes, message->length, LEVEL) : 0;
-    if (room != NULL && !ZSTD_isError(length) && length < message->length - message->length / 8) {
+    size_t length = ZSTD_compress(room, bound, message->bytes, message->length, LEVEL);
+    if (!ZSTD_isError(length) && length < message->length - message->length / 8) {
         gs_message_write_packed(message->length, gs_slice_make(frame.bytes, length), &packed);
     }
     gs_buffer_close(&frame);
-    if (packed.length == 0 || packed.failed != 0) {
+    if (packed.length == 0) {
         gs_buffer_close(&packed);
         return;
     }
@@ -39,9 +39,6 @@ static int inflate(ZSTD_DStream *stream, ZSTD_inBuffer *in, size_t left, struct 
         size_t before = out->length;
         uint8_t spare = 0; /* one byte too many shows that there is more than was said */
         uint8_t *room = step > 0 ? gs_buffer_reserve(out, step) : &spare;
-        if (room == NULL) {
-            return GS_ENOMEM;
-        }
         ZSTD_outBuffer to = {.dst = room, .size = step > 0 ? step : 1, .pos = 0};
         size_t from = in->pos;
         wanted = ZSTD_decompressStream(stream, &to, in);
@@ -62,9 +59,6 @@ int gs_decompress(struct gs_slice frame, size_t size, struct gs_buffer *out) {
         return GS_EFORMAT;
     }
     ZSTD_DStream *stream = ZSTD_createDStream();
-    if (stream == NULL) {
-        return GS_ENOMEM;
-    }
     ZSTD_inBuffer in = {.src = frame.bytes, .size = frame.length, .pos = 0};
     (void)ZSTD_DCtx_setParameter(stream, ZSTD_d_windowLogMax, WINDOW_LOG_MAX);
     int error = inflate(stream, &in, size, out);

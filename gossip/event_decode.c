@@ -46,7 +46,7 @@ static int read_sealed(struct gs_reader *reader, const struct gs_origin_table *t
         const struct gs_sealed_source source = {.table = *table, .arena = arena};
         event->sealed = gs_arena_copy(arena, &source, sizeof source);
     }
-    return event->sealed != NULL ? 0 : GS_ENOMEM;
+    return 0;
 }
 
 static int read_changes(struct gs_reader *reader, const struct gs_batch_head *head, const struct gs_origin_table *table,
@@ -56,9 +56,6 @@ static int read_changes(struct gs_reader *reader, const struct gs_batch_head *he
         return reader->error;
     }
     struct gs_event_change *changes = gs_arena_alloc(arena, count * sizeof *changes);
-    if (changes == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < count; i++) {
         changes[i] = (struct gs_event_change){0};
         gs_read_array_exact(reader, 3);

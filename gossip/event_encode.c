@@ -50,5 +50,5 @@ int gs_event_encode(const struct gs_event *event, gs_hlc clock_first, const gs_h
             return error;
         }
     }
-    return out->failed;
+    return 0;
 }

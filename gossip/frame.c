@@ -41,18 +41,15 @@ int gs_frame_next(struct gs_frame_reader *reader, size_t body_max, struct gs_sli
         }
     }
     if (partial->length < GS_FRAME_HEAD_SIZE && !gather(reader, input, GS_FRAME_HEAD_SIZE)) {
-        return partial->failed;
-    }
-    if (partial->failed != 0) {
-        return partial->failed;
+        return 0;
     }
     size_t length = (size_t)gs_get_be(partial->bytes, GS_FRAME_HEAD_SIZE);
     if (length > body_max) {
         return GS_EFORMAT;
     }
     bool whole = gather(reader, input, GS_FRAME_HEAD_SIZE + length);
-    if (partial->failed != 0 || !whole) {
-        return partial->failed;
+    if (!whole) {
+        return 0;
     }
     reader->complete = true;
     *ret_body = gs_slice_make(partial->bytes + GS_FRAME_HEAD_SIZE, length);

@@ -17,7 +17,7 @@ struct gs_frame_reader {
 
 /* Takes bytes from the front of `input`. 1: a frame is complete, `ret_body` borrows from the input or the reader until
  * the next call. 0: all input is taken and more is needed. GS_EFORMAT: the body would be longer than `body_max`,
- * noticed on the head alone. GS_ENOMEM. */
+ * noticed on the head alone. */
 int gs_frame_next(struct gs_frame_reader *reader, size_t body_max, struct gs_slice *input, struct gs_slice *ret_body);
 void gs_frame_reader_close(struct gs_frame_reader *reader);
 

@@ -157,12 +157,9 @@ static void finish(struct gs_handshake *handshake, bool initiator) {
     handshake->step = GS_HANDSHAKE_DONE;
 }
 
-/* Room for a frame in `out`, its head written; NULL when out of memory. */
+/* Room for a frame in `out`, its head written. */
 static uint8_t *frame_begin(struct gs_buffer *out, size_t body_length) {
     uint8_t *frame = gs_buffer_reserve(out, GS_FRAME_HEAD_SIZE + body_length);
-    if (frame == NULL) {
-        return NULL;
-    }
     gs_put_be(frame, body_length, GS_FRAME_HEAD_SIZE);
     return frame + GS_FRAME_HEAD_SIZE;
 }
@@ -183,12 +180,9 @@ void gs_handshake_init(struct gs_handshake *handshake, const struct gs_link_conf
     crypto_generichash_blake2b_init(&handshake->transcript, NULL, 0, GS_HASH_SIZE);
 }
 
-int gs_handshake_start(struct gs_handshake *handshake, struct gs_buffer *out) {
+void gs_handshake_start(struct gs_handshake *handshake, struct gs_buffer *out) {
     size_t length = (size_t)M1_SIZE_MIN + handshake->version_count;
     uint8_t *m1 = frame_begin(out, length);
-    if (m1 == NULL) {
-        return GS_ENOMEM;
-    }
     uint8_t *at = m1;
     memcpy(at, MAGIC, sizeof MAGIC);
     at += sizeof MAGIC;
@@ -200,7 +194,6 @@ int gs_handshake_start(struct gs_handshake *handshake, struct gs_buffer *out) {
     memcpy(at, handshake->ephemeral_public, KEY_SIZE);
     transcript_add_head(handshake, length);
     transcript_add(handshake, m1, length);
-    return 0;
 }
 
 /* Our best version among the offered ones; 0 when there is none. */
@@ -285,9 +278,6 @@ static int receive_m1(struct gs_handshake *handshake, struct gs_slice m1, struct
     proof_seal(handshake, &BY_RESPONDER, proof);
     transcript_add(handshake, proof, SEALED_SIZE);
     uint8_t *frame = frame_begin(out, length);
-    if (frame == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(frame, m2, length);
     transcript_add_head(handshake, M3_SIZE + label_size(handshake));
     handshake->step = GS_HANDSHAKE_EXPECT_M3;
@@ -310,9 +300,6 @@ static int receive_m2(struct gs_handshake *handshake, struct gs_slice m2, struct
     transcript_add(handshake, proof, SEALED_SIZE);
     transcript_add_head(handshake, M3_SIZE + label_size(handshake));
     uint8_t *m3 = frame_begin(out, M3_SIZE + label_size(handshake));
-    if (m3 == NULL) {
-        return GS_ENOMEM;
-    }
     proof_seal(handshake, &BY_INITIATOR, label_write(handshake, m3));
     if (handshake->has_labels) {
         reject_relative(handshake);

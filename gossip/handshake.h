@@ -53,10 +53,10 @@ struct gs_handshake {
 
 /* Prepares one side; copies the seed. */
 void gs_handshake_init(struct gs_handshake *handshake, const struct gs_link_config *config);
-/* Appends M1; for the initiator, once, before anything is received. 0 or GS_ENOMEM. */
-int gs_handshake_start(struct gs_handshake *handshake, struct gs_buffer *out);
+/* Appends M1; for the initiator, once, before anything is received. */
+void gs_handshake_start(struct gs_handshake *handshake, struct gs_buffer *out);
 /* Takes the body of the peer's next frame and appends the answer, a frame, if there is one. `step` says where it
- * stands. GS_EHANDSHAKE, GS_ENOMEM; the handshake is wiped and dead after either. */
+ * stands. After GS_EHANDSHAKE, the handshake is wiped and dead. */
 int gs_handshake_receive(struct gs_handshake *handshake, struct gs_slice body, struct gs_buffer *out);
 /* Wipes every secret; what was learned about the peer stays. */
 void gs_handshake_wipe(struct gs_handshake *handshake);

@@ -48,17 +48,13 @@ int gs_link_new(const struct gs_link_config *config, struct gs_buffer *out, stru
         return GS_EINVAL;
     }
     struct gs_link *link = gs_memory_zalloc(config->memory, sizeof *link);
-    if (link == NULL) {
-        return GS_ENOMEM;
-    }
     link->memory = config->memory;
     link->state = HANDSHAKE;
     link->reader.partial.memory = config->memory;
     link->assembly.memory = config->memory;
     gs_handshake_init(&link->handshake, config);
-    if (config->role == GS_LINK_INITIATOR && gs_handshake_start(&link->handshake, out) != 0) {
-        gs_link_free(link);
-        return GS_ENOMEM;
+    if (config->role == GS_LINK_INITIATOR) {
+        gs_handshake_start(&link->handshake, out);
     }
     *ret_link = link;
     return 0;
@@ -76,25 +72,21 @@ void gs_link_free(struct gs_link *link) {
 }
 
 /* Our direction of the stream begins: its header goes out as a frame. Altering it makes every later frame fail. */
-static int establish(struct gs_link *link, struct gs_buffer *out, struct gs_link_event *event) {
+static void establish(struct gs_link *link, struct gs_buffer *out, struct gs_link_event *event) {
     uint8_t *frame = gs_buffer_reserve(out, GS_FRAME_HEAD_SIZE + HEADER_SIZE);
-    if (frame == NULL) {
-        return GS_ENOMEM;
-    }
     gs_put_be(frame, HEADER_SIZE, GS_FRAME_HEAD_SIZE);
     crypto_secretstream_xchacha20poly1305_init_push(&link->push, frame + GS_FRAME_HEAD_SIZE, link->handshake.send_key);
     link->state = HEADER;
     event->kind = GS_LINK_ESTABLISHED;
     event->key = link->handshake.peer_key;
     memcpy(event->region, link->handshake.peer_region, sizeof event->region);
-    return 0;
 }
 
 static int take_handshake(struct gs_link *link, struct gs_slice body, struct gs_buffer *out,
                           struct gs_link_event *event) {
     int status = gs_handshake_receive(&link->handshake, body, out);
     if (status == 0 && link->handshake.step == GS_HANDSHAKE_DONE) {
-        status = establish(link, out, event);
+        establish(link, out, event);
     }
     return status;
 }
@@ -158,9 +150,6 @@ static int take_sealed(struct gs_link *link, struct gs_slice body, struct gs_lin
     }
     size_t length = body.length - SEAL_SIZE;
     uint8_t *plain = gs_buffer_reserve(&link->assembly, length);
-    if (plain == NULL) {
-        return GS_ENOMEM;
-    }
     uint8_t head[GS_FRAME_HEAD_SIZE];
     unsigned char tag = 0;
     gs_put_be(head, body.length, GS_FRAME_HEAD_SIZE);
@@ -279,11 +268,7 @@ int gs_link_send_frame(struct gs_link *link, const void *bytes, size_t length, s
     bool rekey = *at == 0 && (link->frames_since_rekey >= REKEY_FRAMES || link->bytes_since_rekey >= REKEY_BYTES);
     bool last = length - *at <= CHUNK_SIZE;
     size_t chunk = last ? length - *at : CHUNK_SIZE;
-    /* All room first: a stream that was advanced cannot be taken back. */
     uint8_t *to = gs_buffer_reserve(out, chunk + FRAME_OVERHEAD + (rekey ? FRAME_OVERHEAD : 0));
-    if (to == NULL) {
-        return GS_ENOMEM;
-    }
     if (rekey) {
         to = push_frame(link, to, gs_slice_make("", 0), TAG_REKEY);
         link->frames_since_rekey = 0;
@@ -304,11 +289,11 @@ int gs_link_send_between(struct gs_link *link, const void *bytes, size_t length,
     if (status == 0 && length > GS_LINK_BETWEEN_MAX) {
         status = GS_ETOOBIG;
     }
-    uint8_t *to = status == 0 ? gs_buffer_reserve(out, length + FRAME_OVERHEAD) : NULL;
-    if (to != NULL) {
+    if (status == 0) {
+        uint8_t *to = gs_buffer_reserve(out, length + FRAME_OVERHEAD);
         (void)push_frame(link, to, gs_slice_make(length > 0 ? bytes : "", length), TAG_BETWEEN);
     }
-    return status != 0 || to != NULL ? status : GS_ENOMEM;
+    return status;
 }
 
 int gs_link_send(struct gs_link *link, const void *bytes, size_t length, struct gs_buffer *out) {
@@ -317,11 +302,6 @@ int gs_link_send(struct gs_link *link, const void *bytes, size_t length, struct 
     if (status != 0 || link->in_message) {
         return status != 0 ? status : GS_EINVAL;
     }
-    size_t begin = out->length;
-    if (gs_buffer_reserve(out, gs_link_sealed_size(length)) == NULL) {
-        return GS_ENOMEM;
-    }
-    out->length = begin; /* room for all of it: from here on nothing fails half-way */
     do {
         status = gs_link_send_frame(link, bytes, length, &at, out);
     } while (status == 0 && at < length);
@@ -336,9 +316,6 @@ int gs_link_goodbye(struct gs_link *link, struct gs_buffer *out) {
         return GS_EINVAL;
     }
     uint8_t *at = gs_buffer_reserve(out, FRAME_OVERHEAD);
-    if (at == NULL) {
-        return GS_ENOMEM;
-    }
     (void)push_frame(link, at, gs_slice_make("", 0), TAG_GOODBYE);
     link->said_goodbye = true;
     return 0;

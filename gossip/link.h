@@ -59,17 +59,16 @@ struct gs_link_config {
 
 struct gs_link;
 
-/* Makes a link; an initiator's first message is appended to `out`. The caller wipes its own copy of the seed.
- * GS_EINVAL (a role that does not exist), GS_ENOMEM. */
+/* Makes a link; an initiator's first message is appended to `out`. The caller wipes its own copy of the seed. GS_EINVAL
+ * (a role that does not exist). */
 int gs_link_new(const struct gs_link_config *config, struct gs_buffer *out, struct gs_link **ret_link);
 /* Wipes keys and frees the link; NULL is allowed. */
 void gs_link_free(struct gs_link *link);
 
 /* Takes bytes from the front of `input` up to the next event, and appends to `out` what must be written to the peer.
  * Call it until the event is GS_LINK_NOTHING; `input` is empty then. On failure the connection is to be closed, and
- * `out` holds nothing worth sending: GS_EHANDSHAKE for every failure before the link is established, GS_EFORMAT for
- * a frame that is oversized, altered, repeated, reordered or makes no sense, GS_ECLOSED for bytes after a goodbye,
- * GS_ENOMEM. */
+ * `out` holds nothing worth sending: GS_EHANDSHAKE for every failure before the link is established, GS_EFORMAT for a
+ * frame that is oversized, altered, repeated, reordered or makes no sense, GS_ECLOSED for bytes after a goodbye. */
 int gs_link_receive(struct gs_link *link, struct gs_slice *input, struct gs_buffer *out,
                     struct gs_link_event *ret_event);
 
@@ -78,7 +77,7 @@ int gs_link_receive(struct gs_link *link, struct gs_slice *input, struct gs_buff
 int gs_link_receive_end(const struct gs_link *link);
 
 /* Appends a message of 0..GS_MESSAGE_BYTES_MAX bytes, cut into frames, to `out`. GS_EINVAL before the link is
- * established, GS_ETOOBIG, GS_ECLOSED after gs_link_goodbye, GS_ENOMEM; the link is as before on these. */
+ * established, GS_ETOOBIG, GS_ECLOSED after gs_link_goodbye; the link is as before on these. */
 int gs_link_send(struct gs_link *link, const void *bytes, size_t length, struct gs_buffer *out);
 /* The same frame by frame: appends the frame of the message that begins at `*at` (0 at first), and moves `*at` past it;
  * the message is through when it returns 0 and `*at` is its length. Until then nothing else can be sent but by
@@ -91,7 +90,7 @@ int gs_link_send_between(struct gs_link *link, const void *bytes, size_t length,
 size_t gs_link_sealed_size(size_t length);
 
 /* Appends the authenticated end of our side; nothing can be sent after it. Does nothing before the link is established.
- * GS_EINVAL in the middle of a message, GS_ENOMEM, or a dead link's error. */
+ * GS_EINVAL in the middle of a message, or a dead link's error. */
 int gs_link_goodbye(struct gs_link *link, struct gs_buffer *out);
 
 /* Replaces the trust set. GS_EUNTRUSTED: the link is established and its peer is no longer in the set, or revoked; the

@@ -70,19 +70,13 @@ int gs_member_write(const struct gs_member *member, const gs_cluster *cluster, c
     head[INTENT_AT] = (uint8_t)member->head.intent;
     gs_buffer_append(&bytes, head, sizeof head);
     write_body(member, &bytes);
-    if (bytes.failed == 0) {
-        gs_put_be(bytes.bytes + LENGTH_AT, bytes.length - sizeof head, 2);
-        gs_hash_bytes("gs-member-v1", bytes.bytes, bytes.length, &hash);
-        gs_sign(keys, context, &hash, signature);
-        gs_buffer_append(&bytes, signature, sizeof signature);
-    }
-    int error = bytes.failed;
-    if (error == 0) {
-        gs_buffer_append(out, bytes.bytes, bytes.length);
-        error = out->failed;
-    }
+    gs_put_be(bytes.bytes + LENGTH_AT, bytes.length - sizeof head, 2);
+    gs_hash_bytes("gs-member-v1", bytes.bytes, bytes.length, &hash);
+    gs_sign(keys, context, &hash, signature);
+    gs_buffer_append(&bytes, signature, sizeof signature);
+    gs_buffer_append(out, bytes.bytes, bytes.length);
     gs_buffer_close(&bytes);
-    return error;
+    return 0;
 }
 
 int gs_member_read_head(struct gs_slice bytes, const gs_cluster *cluster, struct gs_member_head *ret_head) {

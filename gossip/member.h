@@ -48,8 +48,7 @@ struct gs_member {
  * a log or a document would have to escape. */
 bool gs_member_address_valid(const char *text, size_t length);
 
-/* Appends the signed record; `keys` are those of `member->head.key`. GS_EINVAL (number, region, an address), GS_ENOMEM.
- */
+/* Appends the signed record; `keys` are those of `member->head.key`. GS_EINVAL (number, region, an address). */
 int gs_member_write(const struct gs_member *member, const gs_cluster *cluster, const struct gs_key_pair *keys,
                     struct gs_buffer *out);
 

@@ -25,9 +25,6 @@ static int read_records(struct gs_reader *reader, struct gs_member_message *mess
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     message->records = count > 0 ? calloc(count, sizeof *message->records) : NULL;
-    if (count > 0 && message->records == NULL) {
-        return GS_ENOMEM;
-    }
     message->record_count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         message->records[i] = gs_read_bin(reader, GS_MEMBER_BYTES_MAX);
@@ -45,9 +42,6 @@ static int read_known_list(struct gs_reader *reader, struct gs_member_message *m
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     message->known = count > 0 ? calloc(count, sizeof *message->known) : NULL;
-    if (count > 0 && message->known == NULL) {
-        return GS_ENOMEM;
-    }
     message->known_count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         read_known(reader, &message->known[i]);

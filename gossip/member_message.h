@@ -27,7 +27,7 @@ struct gs_member_message {
     struct gs_slice proof;         /* answer: a newer record of the target, borrowed; empty: it was not reached */
 };
 
-/* Read what follows the kind in a message of `length` elements. 0 or the reader's error, or GS_ENOMEM. */
+/* Read what follows the kind in a message of `length` elements. 0 or the reader's error. */
 int gs_member_message_read(struct gs_reader *reader, uint32_t length, struct gs_member_message *message);
 int gs_member_probe_read(struct gs_reader *reader, uint32_t length, struct gs_member_message *message);
 int gs_member_answer_read(struct gs_reader *reader, uint32_t length, struct gs_member_message *message);

@@ -33,9 +33,6 @@ static int read_vector(struct gs_reader *reader, struct gs_message *message) {
         return reader->error;
     }
     struct gs_head *heads = calloc(count, sizeof *heads);
-    if (heads == NULL) {
-        return GS_ENOMEM;
-    }
     message->vector = (struct gs_vector){.heads = heads, .count = count, .capacity = count};
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         read_head(reader, &heads[i]);
@@ -54,9 +51,6 @@ static int read_spared(struct gs_reader *reader, struct gs_message *message) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     message->spared = calloc(count, sizeof *message->spared);
-    if (message->spared == NULL) {
-        return GS_ENOMEM;
-    }
     message->spared_count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         struct gs_spared *spared = &message->spared[i];
@@ -74,9 +68,6 @@ static int read_record_list(struct gs_reader *reader, uint32_t count, struct gs_
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     message->records = calloc(count, sizeof *message->records);
-    if (message->records == NULL) {
-        return GS_ENOMEM;
-    }
     message->record_count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         const uint8_t *start = reader->at;
@@ -127,9 +118,6 @@ static int read_holdings(struct gs_reader *reader, struct gs_message *message) {
         return reader->error;
     }
     message->holdings = calloc(count, sizeof *message->holdings);
-    if (message->holdings == NULL) {
-        return GS_ENOMEM;
-    }
     message->holding_count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         struct gs_holding *holding = &message->holdings[i];

@@ -104,7 +104,7 @@ struct gs_message {
     uint64_t seq;                    /* fork ask, fork say: of an event; the answer has one record, or none */
 };
 
-/* Decodes `bytes`; slices borrow from them, or from `plain`. GS_EFORMAT, GS_ETOOBIG, GS_ENOMEM. */
+/* Decodes `bytes`; slices borrow from them, or from `plain`. GS_EFORMAT, GS_ETOOBIG. */
 int gs_message_decode(const void *bytes, size_t length, struct gs_message *ret_message);
 void gs_message_close(struct gs_message *message);
 

@@ -27,8 +27,8 @@ int gs_packet_position(const struct gs_packet *packet, const gs_public_key *key)
     return -1;
 }
 
-int gs_packet_sign(struct gs_packet *packet, const gs_cluster *cluster, const struct gs_key_pair *keys,
-                   struct gs_buffer *storage) {
+void gs_packet_sign(struct gs_packet *packet, const gs_cluster *cluster, const struct gs_key_pair *keys,
+                    struct gs_buffer *storage) {
     uint8_t head[HEAD_SIZE];
     uint8_t signature[GS_SIGNATURE_SIZE];
     gs_hash hash;
@@ -47,7 +47,6 @@ int gs_packet_sign(struct gs_packet *packet, const gs_cluster *cluster, const st
     gs_sign(keys, context, &hash, signature);
     gs_buffer_append(storage, signature, sizeof signature);
     packet->content = gs_slice_make(storage->bytes, storage->length);
-    return storage->failed;
 }
 
 int gs_packet_verify(const struct gs_packet *packet, const gs_cluster *cluster) {

@@ -42,10 +42,9 @@ struct gs_packet {
  * receiver has none. */
 int gs_packet_position(const struct gs_packet *packet, const gs_public_key *key);
 
-/* Encodes and signs the fields into `storage`, an empty buffer of the caller, from which `content` then borrows.
- * Returns 0 or GS_ENOMEM. */
-int gs_packet_sign(struct gs_packet *packet, const gs_cluster *cluster, const struct gs_key_pair *keys,
-                   struct gs_buffer *storage);
+/* Encodes and signs the fields into `storage`, an empty buffer of the caller, from which `content` then borrows. */
+void gs_packet_sign(struct gs_packet *packet, const gs_cluster *cluster, const struct gs_key_pair *keys,
+                    struct gs_buffer *storage);
 /* Returns 0, GS_ECLUSTER or GS_ESIGNATURE. Until then, the fields are good only for forwarding. */
 int gs_packet_verify(const struct gs_packet *packet, const gs_cluster *cluster);
 

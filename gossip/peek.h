@@ -7,6 +7,8 @@
 /* Sets only `detached` of the decoded events, like gs_record_attach but without verifying it, which costs a hash of
  * each part. Returns 0 or GS_EFORMAT. */
 int gs_record_peek_detached(const struct gs_record *record, struct gs_event *events, uint32_t count);
+/* Like gs_record_attach, but only for `events[number]`. The other events must not be read. */
+int gs_record_attach_event(const struct gs_record *record, struct gs_event *events, uint32_t count, uint32_t number);
 
 /* Returns the bytes that a change takes in the log, with its share of the event's data, type and actor. The event's
  * sealed changes and its data must be attached. */

@@ -101,6 +101,7 @@ static int attach_detached(struct gs_event *event, struct gs_slice detached) {
 struct attaching {
     struct gs_event *events;
     uint32_t index;
+    uint32_t first, end; /* the events that are wanted */
     struct gs_attaching parts;
 };
 
@@ -108,7 +109,9 @@ struct attaching {
 static int advance(struct attaching *at, uint32_t index) {
     int error = 0;
     for (; error == 0 && at->index < index; at->index++) {
-        error = at->events[at->index].sealed != NULL ? gs_sealed_finish(&at->events[at->index], &at->parts) : 0;
+        const bool is_wanted = at->first <= at->index && at->index < at->end;
+        error = is_wanted && at->events[at->index].sealed != NULL ? gs_sealed_finish(&at->events[at->index], &at->parts)
+                                                                  : 0;
         at->parts = (struct gs_attaching){0};
     }
     return error;
@@ -122,7 +125,7 @@ static int attach_one(struct gs_reader *reader, struct attaching *at, uint32_t c
         return reader->error;
     }
     int error = index < at->index || index >= count ? GS_EFORMAT : advance(at, index);
-    if (error != 0) {
+    if (error != 0 || index < at->first || index >= at->end) {
         return error;
     }
     if (at->events[index].sealed != NULL) {
@@ -131,9 +134,8 @@ static int attach_one(struct gs_reader *reader, struct attaching *at, uint32_t c
     return at->parts.next_slot++ == 0 ? attach_detached(&at->events[index], part) : GS_EFORMAT;
 }
 
-int gs_record_attach(const struct gs_record *record, struct gs_event *events, uint32_t count) {
+static int attach(const struct gs_record *record, struct attaching at, uint32_t count) {
     struct gs_reader reader;
-    struct attaching at = {.events = events};
     gs_reader_init(&reader, record->detached.bytes, record->detached.length);
     uint32_t pairs = gs_read_array(&reader, PAIRS_MAX);
     int error = pairs % 2 != 0 ? GS_EFORMAT : 0;
@@ -164,6 +166,14 @@ int gs_record_peek_detached(const struct gs_record *record, struct gs_event *eve
         }
     }
     return reader.error != 0 ? GS_EFORMAT : 0;
+}
+
+int gs_record_attach(const struct gs_record *record, struct gs_event *events, uint32_t count) {
+    return attach(record, (struct attaching){.events = events, .end = count}, count);
+}
+
+int gs_record_attach_event(const struct gs_record *record, struct gs_event *events, uint32_t count, uint32_t number) {
+    return attach(record, (struct attaching){.events = events, .first = number, .end = number + 1}, count);
 }
 
 int gs_record_attach_sealed(const struct gs_record *record, struct gs_event *events, uint32_t count) {

@@ -53,7 +53,7 @@ struct gs_strip {
 
 /* Appends a copy of `record`, a stored batch, to `out` without the personal data that `strip` selects. If there is no
  * such data, appends nothing and sets `*ret_changed` to false. The signed bytes and their signature do not change.
- * Returns 0, GS_ETOOBIG, GS_ENOMEM, or an error of gs_batch_decode such as GS_EFORMAT. */
+ * Returns 0, GS_ETOOBIG, or an error of gs_batch_decode such as GS_EFORMAT. */
 int gs_record_strip(struct gs_slice record, const struct gs_strip *strip, struct gs_buffer *out, bool *ret_changed);
 
 /* Returns true if the log record `after` differs from `before` at most by erasures: it has the same signed batch, but

@@ -42,8 +42,8 @@ static inline bool gs_event_is_joint(const struct gs_event *event) {
 }
 
 /* Adds an event with a sealed (erasable) change to the batch that `writer` builds. The erasable bytes go to the
- * writer's detached data, outside the signed batch. Returns 0, GS_ETOOBIG, GS_ENOMEM or an error of gs_delta_encode.
- * After an error, the caller must roll the writer back. */
+ * writer's detached data, outside the signed batch. Returns 0, GS_ETOOBIG or an error of gs_delta_encode. After an
+ * error, the caller must roll the writer back. */
 int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first);
 
 /* The progress through the parts of one event. Zero it for each event. */
@@ -53,7 +53,7 @@ struct gs_attaching {
 };
 
 /* Verifies `part`, one piece of an event's erasable data, and attaches it to `event`. Parts must come in order of their
- * slot numbers. Returns 0, GS_EFORMAT, GS_ESIGNATURE or GS_ENOMEM. */
+ * slot numbers. Returns 0, GS_EFORMAT or GS_ESIGNATURE. */
 int gs_sealed_attach(struct gs_event *event, struct gs_slice part, struct gs_attaching *at);
 /* Checks that an event is complete after its last gs_sealed_attach. Returns 0, or GS_ESIGNATURE if a change or the
  * request hash is missing without a proof of erasure. */

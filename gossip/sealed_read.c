@@ -39,21 +39,17 @@ static int attach_request(struct gs_event *event, struct gs_slice part) {
 }
 
 /* If the origin signed bytes that are not a delta, the sender is not at fault: the change becomes GS_SEAL_INVALID. */
-static int attach_delta(const struct gs_sealed_source *source, struct gs_event_change *change,
-                        struct gs_slice content) {
+static void attach_delta(const struct gs_sealed_source *source, struct gs_event_change *change,
+                         struct gs_slice content) {
     struct gs_delta delta = change->delta;
     struct gs_reader reader;
     gs_reader_init(&reader, content.bytes, content.length);
     reader.nodes_left = (uint32_t)content.length;
     int error = gs_delta_decode(&reader, &source->table, source->arena, &delta);
     error = error != 0 ? error : gs_reader_finish(&reader);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     change->seal = error == 0 ? GS_SEAL_OPEN : GS_SEAL_INVALID;
     change->delta = error == 0 ? delta : change->delta;
     change->bytes = (uint32_t)content.length;
-    return 0;
 }
 
 static int attach_proof(struct gs_event_change *change, struct gs_slice part) {
@@ -89,7 +85,8 @@ static int attach_joint(struct gs_event *event, struct gs_slice part, struct gs_
     if (joint.data.length > 0 && gs_detached_check(joint.data) == 0) {
         event->detached = joint.data;
     }
-    return attach_delta(event->sealed, change, joint.delta);
+    attach_delta(event->sealed, change, joint.delta);
+    return 0;
 }
 
 int gs_sealed_attach(struct gs_event *event, struct gs_slice part, struct gs_attaching *at) {
@@ -115,8 +112,11 @@ int gs_sealed_attach(struct gs_event *event, struct gs_slice part, struct gs_att
     if (marked != slot) {
         return attach_proof(change, part);
     }
-    return has_hash(part, change->sealed, GS_HASH_SIZE) ? attach_delta(event->sealed, change, content_of(part))
-                                                        : GS_ESIGNATURE;
+    if (!has_hash(part, change->sealed, GS_HASH_SIZE)) {
+        return GS_ESIGNATURE;
+    }
+    attach_delta(event->sealed, change, content_of(part));
+    return 0;
 }
 
 int gs_sealed_finish(struct gs_event *event, const struct gs_attaching *at) {

@@ -156,14 +156,13 @@ int gs_record_strip(struct gs_slice bytes, const struct gs_strip *strip, struct 
         error = parts.index < head.count ? 0 : GS_EFORMAT;
         changed = (error == 0 && !strip_part(strip, &events[parts.index], &parts, &remaining, &count)) || changed;
     }
-    error = error != 0 ? error : remaining.failed;
     if (error == 0 && changed) {
         const size_t begin = out->length;
         gs_write_array(out, 2);
         gs_write_bin(out, record.batch.bytes, record.batch.length);
         gs_write_array(out, 2 * count);
         gs_buffer_append(out, remaining.bytes, remaining.length);
-        error = out->failed != 0 ? out->failed : out->length - begin > GS_RECORD_BYTES_MAX ? GS_ETOOBIG : 0;
+        error = out->length - begin > GS_RECORD_BYTES_MAX ? GS_ETOOBIG : 0;
         out->length = error == 0 ? out->length : begin;
     }
     gs_buffer_close(&remaining);

@@ -19,33 +19,26 @@ static void take_salt(struct gs_salts *salts, uint8_t ret_salt[GS_PART_SALT_SIZE
 
 static void begin_part(struct gs_batch_writer *writer, uint32_t slot) {
     writer->part.length = 0;
-    writer->part.failed = 0;
     uint8_t *head = gs_buffer_reserve(&writer->part, GS_PART_HEAD_SIZE);
-    if (head != NULL) {
-        gs_put_be(head, slot, GS_PART_SLOT_SIZE);
-        take_salt(&writer->salts, head + GS_PART_SLOT_SIZE);
-    }
+    gs_put_be(head, slot, GS_PART_SLOT_SIZE);
+    take_salt(&writer->salts, head + GS_PART_SLOT_SIZE);
 }
 
-static int add_part(struct gs_batch_writer *writer) {
+static void add_part(struct gs_batch_writer *writer) {
     gs_write_uint(&writer->detached, writer->count);
     gs_write_bin(&writer->detached, writer->part.bytes, writer->part.length);
     writer->detached_count++;
-    return writer->detached.failed;
 }
 
-static int end_part(struct gs_batch_writer *writer, gs_hash *ret_hash) {
-    if (writer->part.failed != 0) {
-        return writer->part.failed;
-    }
+static void end_part(struct gs_batch_writer *writer, gs_hash *ret_hash) {
     gs_part_hash(gs_slice_make(writer->part.bytes, writer->part.length), ret_hash);
-    return add_part(writer);
+    add_part(writer);
 }
 
-static int add_bytes(struct gs_batch_writer *writer, uint32_t slot, struct gs_slice bytes, gs_hash *ret_hash) {
+static void add_bytes(struct gs_batch_writer *writer, uint32_t slot, struct gs_slice bytes, gs_hash *ret_hash) {
     begin_part(writer, slot);
     gs_buffer_append(&writer->part, bytes.bytes, bytes.length);
-    return end_part(writer, ret_hash);
+    end_part(writer, ret_hash);
 }
 
 /* Adds the bytes of the delta to `*bytes`. */
@@ -53,10 +46,10 @@ static int add_change(struct gs_batch_writer *writer, const struct gs_event *eve
     gs_hash hash;
     begin_part(writer, GS_SLOT_CHANGE + index);
     int error = gs_delta_encode(&event->changes[index].delta, &writer->origins, &writer->part);
-    error = error != 0 ? error : end_part(writer, &hash);
     if (error != 0) {
         return error;
     }
+    end_part(writer, &hash);
     *bytes += writer->part.length - GS_PART_HEAD_SIZE;
     writer->reserved += writer->part.length < GS_PART_PROOF_SIZE ? GS_PART_PROOF_SIZE - writer->part.length : 0;
     gs_write_bin(&writer->events, hash.bytes, sizeof hash.bytes);
@@ -74,12 +67,11 @@ static int append_joint(struct gs_batch_writer *writer, const struct gs_event *e
         .data = event->has_detached ? event->detached : (struct gs_slice){}};
     take_salt(&writer->salts, salt);
     part->length = 0;
-    part->failed = 0;
     gs_joint_write(&joint, part); /* without the delta, which comes last */
     const size_t delta_at = part->length;
     const int error = gs_delta_encode(&event->changes[0].delta, &writer->origins, part);
-    if (error != 0 || part->failed != 0) {
-        return error != 0 ? error : part->failed;
+    if (error != 0) {
+        return error;
     }
     joint.delta = gs_slice_make(part->bytes + delta_at, part->length - delta_at);
     *bytes = joint.delta.length;
@@ -89,7 +81,8 @@ static int append_joint(struct gs_batch_writer *writer, const struct gs_event *e
     gs_write_bin(&writer->events, hash.bytes, sizeof hash.bytes);
     writer->reserved +=
         part->length + GS_HASH_SIZE < GS_PART_PROOF_SIZE ? GS_PART_PROOF_SIZE - part->length : GS_HASH_SIZE;
-    return add_part(writer);
+    add_part(writer);
+    return 0;
 }
 
 static int append_parts(struct gs_batch_writer *writer, const struct gs_event *event, gs_hlc clock_first,
@@ -97,12 +90,12 @@ static int append_parts(struct gs_batch_writer *writer, const struct gs_event *e
     struct gs_event signed_event = *event;
     int error = 0;
     if (event->has_detached && event->detached.length > 0) {
-        error = add_bytes(writer, GS_SLOT_DATA, event->detached, &signed_event.detached_hash);
+        add_bytes(writer, GS_SLOT_DATA, event->detached, &signed_event.detached_hash);
     }
-    if (error == 0 && event->idempotency.present) {
+    if (event->idempotency.present) {
         gs_hash hash = {{0}};
         const struct gs_slice request = gs_slice_make(event->idempotency.request, sizeof event->idempotency.request);
-        error = add_bytes(writer, GS_SLOT_REQUEST, request, &hash);
+        add_bytes(writer, GS_SLOT_REQUEST, request, &hash);
         memcpy(signed_event.idempotency.request, hash.bytes, sizeof signed_event.idempotency.request);
     }
     gs_event_encode_head(&signed_event, clock_first, event->has_detached ? &signed_event.detached_hash : NULL, false,
@@ -123,6 +116,5 @@ int gs_sealed_append(struct gs_batch_writer *writer, const struct gs_event *even
         event->flags != 0 && event->change_count == 1 && (!event->has_detached || event->detached.length > 0);
     size_t sealed_bytes = 0;
     int error = (is_joint ? append_joint : append_parts)(writer, event, clock_first, &sealed_bytes);
-    error = error != 0 ? error : writer->events.failed;
     return error == 0 && writer->events.length - begin + sealed_bytes > GS_EVENT_BYTES_MAX ? GS_ETOOBIG : error;
 }

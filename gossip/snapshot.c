@@ -54,9 +54,6 @@ static int read_prefixes(struct gs_reader *reader, struct gs_snapshot *snapshot)
 /* WANT and CHUNK have one. */
 static int read_one_prefix(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     snapshot->prefixes = calloc(1, sizeof *snapshot->prefixes);
-    if (snapshot->prefixes == NULL) {
-        return GS_ENOMEM;
-    }
     snapshot->count = 1;
     gs_body_read_prefix(reader, snapshot->prefixes);
     return reader->error;
@@ -124,9 +121,6 @@ static int read_nodes(struct gs_reader *reader, struct gs_snapshot *snapshot) {
         return gs_reader_fail(reader, GS_EFORMAT);
     }
     snapshot->children = calloc(count, sizeof *snapshot->children);
-    if (snapshot->children == NULL) {
-        return GS_ENOMEM;
-    }
     snapshot->count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         read_children(reader, &snapshot->children[i]);
@@ -150,9 +144,6 @@ static int read_range(struct gs_reader *reader, struct gs_snapshot *snapshot) {
         return reader->error;
     }
     snapshot->records = calloc(count, sizeof *snapshot->records);
-    if (snapshot->records == NULL) {
-        return GS_ENOMEM;
-    }
     snapshot->count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         const uint8_t *start = reader->at;

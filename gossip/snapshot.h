@@ -79,7 +79,7 @@ void gs_message_write_snapshot(struct gs_slice body, struct gs_buffer *out);
 /* True if a message is of this kind; its body is borrowed from it, and empty if the message is malformed. */
 bool gs_message_read_snapshot(struct gs_slice message, struct gs_slice *ret_body);
 
-/* Decodes a body. GS_EFORMAT, GS_ETOOBIG, GS_ENOMEM. */
+/* Decodes a body. GS_EFORMAT, GS_ETOOBIG. */
 int gs_snapshot_decode(struct gs_slice body, struct gs_snapshot *ret_snapshot);
 void gs_snapshot_close(struct gs_snapshot *snapshot);
 
@@ -89,10 +89,10 @@ void gs_snapshot_write(const struct gs_snapshot *snapshot, struct gs_buffer *out
 /* `hash`, zeros before the first, runs over the parts in order. */
 void gs_snapshot_parts_add(gs_hash *hash, struct gs_slice part);
 
-/* The signature of a ROOT: what a member vouches for that has a snapshot. Its context string is its own. Signing: 0 or
- * GS_ENOMEM; checking: 0, GS_ESIGNATURE, GS_ENOMEM. `ret_hash` (optional) names the snapshot in its chunks. */
-int gs_snapshot_sign(struct gs_snapshot *root, const gs_cluster *cluster, const struct gs_key_pair *keys,
-                     gs_hash *ret_hash);
+/* The signature of a ROOT: what a member vouches for that has a snapshot. Its context string is its own. Checking gives
+ * 0 or GS_ESIGNATURE. `ret_hash` (optional) names the snapshot in its chunks. */
+void gs_snapshot_sign(struct gs_snapshot *root, const gs_cluster *cluster, const struct gs_key_pair *keys,
+                      gs_hash *ret_hash);
 int gs_snapshot_verify(const struct gs_snapshot *root, const gs_cluster *cluster, const gs_public_key *key,
                        gs_hash *ret_hash);
 /* The same for a CHUNK of the snapshot named by `root_hash`: it covers what the tree's hashes do not (versions, times).

@@ -17,8 +17,8 @@ void gs_snapshot_parts_add(gs_hash *hash, struct gs_slice part) {
 }
 
 /* cluster | key | root | leaves u64 | parts u32 | parts' hash | heads u32 | (origin | seq u64 | hash)… */
-static int hash_root(const struct gs_snapshot *root, const gs_cluster *cluster, const gs_public_key *key,
-                     gs_hash *ret_hash) {
+static void hash_root(const struct gs_snapshot *root, const gs_cluster *cluster, const gs_public_key *key,
+                      gs_hash *ret_hash) {
     struct gs_buffer bytes = {0};
     uint8_t number[8];
     gs_buffer_append(&bytes, cluster->bytes, GS_CLUSTER_SIZE);
@@ -38,34 +38,25 @@ static int hash_root(const struct gs_snapshot *root, const gs_cluster *cluster, 
         gs_buffer_append(&bytes, number, 8);
         gs_buffer_append(&bytes, head->hash.bytes, GS_HASH_SIZE);
     }
-    int error = bytes.failed;
-    if (error == 0) {
-        gs_hash_bytes("gs-snapshot-v1", bytes.bytes, bytes.length, ret_hash);
-    }
+    gs_hash_bytes("gs-snapshot-v1", bytes.bytes, bytes.length, ret_hash);
     gs_buffer_close(&bytes);
-    return error;
 }
 
-int gs_snapshot_sign(struct gs_snapshot *root, const gs_cluster *cluster, const struct gs_key_pair *keys,
-                     gs_hash *ret_hash) {
+void gs_snapshot_sign(struct gs_snapshot *root, const gs_cluster *cluster, const struct gs_key_pair *keys,
+                      gs_hash *ret_hash) {
     gs_hash hash;
-    int error = hash_root(root, cluster, &keys->public_key, &hash);
-    if (error == 0) {
-        gs_sign(keys, root_context, &hash, root->signature);
-    }
-    if (error == 0 && ret_hash != NULL) {
+    hash_root(root, cluster, &keys->public_key, &hash);
+    gs_sign(keys, root_context, &hash, root->signature);
+    if (ret_hash != NULL) {
         *ret_hash = hash;
     }
-    return error;
 }
 
 int gs_snapshot_verify(const struct gs_snapshot *root, const gs_cluster *cluster, const gs_public_key *key,
                        gs_hash *ret_hash) {
     gs_hash hash;
-    int error = hash_root(root, cluster, key, &hash);
-    if (error == 0) {
-        error = gs_verify(key, root_context, &hash, root->signature);
-    }
+    hash_root(root, cluster, key, &hash);
+    int error = gs_verify(key, root_context, &hash, root->signature);
     if (error == 0 && ret_hash != NULL) {
         *ret_hash = hash;
     }

@@ -17,9 +17,6 @@ static void on_handle_freed(uv_handle_t *handle) {
 /* A listener on this address, or libuv's error. A busy port shows only when listening begins. */
 static int listener_open(struct gs_transport *transport, const struct sockaddr *address, uv_tcp_t **ret_listener) {
     uv_tcp_t *listener = calloc(1, sizeof *listener);
-    if (listener == NULL) {
-        return UV_ENOMEM;
-    }
     (void)uv_tcp_init(transport->config.loop, listener);
     listener->data = transport;
     int status = uv_tcp_bind(listener, address, 0);
@@ -86,8 +83,7 @@ static int start_listening(struct gs_transport *transport, const char *text, str
         return gs_problem_set(problem, GS_EBUSY, text, "the address is in use by another program");
     }
     if (status != 0) {
-        return gs_problem_set(problem, status == UV_ENOMEM ? GS_ENOMEM : GS_EIO, text, "cannot listen: %s",
-                              uv_strerror(status));
+        return gs_problem_set(problem, GS_EIO, text, "cannot listen: %s", uv_strerror(status));
     }
     if (uv_tcp_getsockname(transport->listener, (struct sockaddr *)&transport->bound, &length) == 0) {
         /* The port is at the same place in both kinds of address. */
@@ -105,9 +101,6 @@ int gs_transport_start(const struct gs_transport_config *config, struct gs_trans
         return gs_problem_set(problem, GS_EIO, NULL, "libsodium could not be initialized");
     }
     struct gs_transport *transport = calloc(1, sizeof *transport);
-    if (transport == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the peer transport");
-    }
     transport->config = *config;
     if (config->queue_bytes_max == 0) {
         transport->config.queue_bytes_max = GS_TRANSPORT_QUEUE_BYTES;
@@ -155,9 +148,8 @@ int gs_transport_add_seed(struct gs_transport *transport, const char *text, stru
         return gs_problem_set(problem, GS_ETOOBIG, text, "at most %d peer addresses can be configured",
                               GS_TRANSPORT_SEEDS_MAX);
     }
-    return gs_seed_new(transport, &address, NULL) != NULL
-               ? 0
-               : gs_problem_set(problem, GS_ENOMEM, text, "out of memory for a peer address");
+    gs_seed_new(transport, &address, NULL);
+    return 0;
 }
 
 void gs_transport_part_closed(struct gs_transport *transport) {

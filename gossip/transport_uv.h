@@ -37,7 +37,7 @@ struct gs_transport_callbacks {
     void (*message)(void *context, uint64_t link_id, struct gs_slice message);
     /* `error`: 0 the peer said goodbye; GS_ECLOSED the connection was cut; GS_EFORMAT a bad frame; GS_EUNTRUSTED the
      * key was revoked or removed; GS_EBUSY another link to the same key took its place; GS_ESHUTDOWN we dropped it or
-     * are closing; GS_EIO, GS_ENOMEM. */
+     * are closing; GS_EIO. */
     void (*peer_down)(void *context, uint64_t link_id, int error);
     /* A handshake with a relative has ended. It may be NULL unless gs_transport_set_family is used. */
     void (*relative)(void *context, const struct gs_relative *relative);
@@ -76,7 +76,7 @@ struct gs_transport_stats {
 struct gs_transport;
 
 /* Starts listening and dialing. GS_EBUSY (the address is in use), GS_EINVAL (an address does not parse; the problem
- * names it), GS_ETOOBIG (seeds), GS_EIO, GS_ENOMEM. After a failure the loop may still have handles to close: run it
+ * names it), GS_ETOOBIG (seeds), GS_EIO. After a failure the loop may still have handles to close: run it
  * once more (uv_run) before uv_loop_close. */
 int gs_transport_start(const struct gs_transport_config *config, struct gs_transport **ret_transport,
                        struct gs_problem *problem);
@@ -97,13 +97,12 @@ void gs_transport_set_family(struct gs_transport *transport, const struct gs_fam
 /* The port that is listened on (useful with port 0), 0 when none is. */
 uint16_t gs_transport_port(const struct gs_transport *transport);
 
-/* Adds an address to dial and keep dialed; one that is there already is left alone. GS_EINVAL, GS_ETOOBIG, GS_ENOMEM.
- */
+/* Adds an address to dial and keep dialed; one that is there already is left alone. GS_EINVAL, GS_ETOOBIG. */
 int gs_transport_add_seed(struct gs_transport *transport, const char *address, struct gs_problem *problem);
 
 /* Says where the owner of `key` can be dialed, in place of what was said before; none: nowhere any more. Such addresses
  * are dialed like seeds while the key is not linked, unless a seed has led to it, and forgotten when somebody else
- * answers there. What is no address, or a seed already, is passed over. A link that is up stays. GS_ETOOBIG, GS_ENOMEM:
+ * answers there. What is no address, or a seed already, is passed over. A link that is up stays. GS_ETOOBIG:
  * some were not taken. */
 int gs_transport_learn(struct gs_transport *transport, const gs_public_key *key, const char *const *addresses,
                        uint32_t count);
@@ -140,8 +139,7 @@ int gs_transport_check_address(const char *text, struct gs_problem *problem);
 
 /* Queues a message (copied) of at most GS_MESSAGE_BYTES_MAX bytes. Messages of one lane arrive in order; of several
  * lanes, the first lane's go first, those that fit a frame also between the frames of a later lane's. GS_EBUSY: the
- * link's write queue would pass its cap; nothing was queued. GS_ENOTFOUND: the link is not up. GS_ETOOBIG, GS_ENOMEM.
- */
+ * link's write queue would pass its cap; nothing was queued. GS_ENOTFOUND: the link is not up. GS_ETOOBIG. */
 int gs_transport_send(struct gs_transport *transport, uint64_t link_id, enum gs_lane lane, const void *bytes,
                       size_t length);
 /* Bytes queued on a link and not yet taken by the operating system; 0 for a link that is not up. */

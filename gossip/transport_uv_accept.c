@@ -49,11 +49,6 @@ void gs_accept(uv_stream_t *listener, int status) {
         return;
     }
     struct gs_connection *connection = gs_connection_new(transport, NULL);
-    if (connection == NULL) {
-        /* libuv listens on only after the waiting connection is taken. */
-        (void)uv_timer_start(&transport->retry, gs_accept_again, GS_TRANSPORT_ACCEPT_RETRY_MS, 0);
-        return;
-    }
     struct sockaddr_storage peer;
     int length = (int)sizeof peer;
     memset(&peer, 0, sizeof peer);

@@ -82,9 +82,6 @@ static void on_timer(uv_timer_t *timer) {
 
 struct gs_connection *gs_connection_new(struct gs_transport *transport, struct gs_seed *seed) {
     struct gs_connection *connection = calloc(1, sizeof *connection);
-    if (connection == NULL) {
-        return NULL;
-    }
     connection->transport = transport;
     connection->seed = seed;
     connection->dialed = seed != NULL;
@@ -124,19 +121,11 @@ static void on_written(uv_write_t *request, int status) {
 }
 
 void gs_connection_write(struct gs_connection *connection, struct gs_buffer *bytes) {
-    if (bytes->failed != 0 || bytes->length == 0) {
-        if (bytes->failed != 0) {
-            gs_connection_close(connection, GS_ENOMEM);
-        }
+    if (bytes->length == 0) {
         gs_buffer_close(bytes);
         return;
     }
     struct write *write = calloc(1, sizeof *write);
-    if (write == NULL) {
-        gs_buffer_close(bytes);
-        gs_connection_close(connection, GS_ENOMEM);
-        return;
-    }
     write->bytes = *bytes;
     write->request.data = write;
     *bytes = (struct gs_buffer){.length = 0};
@@ -220,7 +209,7 @@ static bool settle_duplicates(struct gs_connection *connection, struct gs_buffer
 static void turn_away(struct gs_connection *connection, const gs_public_key *key, struct gs_buffer *out) {
     const struct gs_transport_config *config = &connection->transport->config;
     struct gs_buffer message = {.length = 0};
-    if (config->callbacks.revoked(config->context, key, &message) && message.failed == 0 &&
+    if (config->callbacks.revoked(config->context, key, &message) &&
         gs_link_send(connection->link, message.bytes, message.length, out) == 0 &&
         gs_link_goodbye(connection->link, out) == 0) {
         gs_connection_write(connection, out);

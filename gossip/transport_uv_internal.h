@@ -91,7 +91,7 @@ struct gs_transport {
     struct gs_family family;
     uint16_t port;
     struct sockaddr_storage bound; /* where it listens */
-    uv_timer_t retry;              /* accepts again after memory or files ran out; also keeps `closed` asynchronous */
+    uv_timer_t retry;              /* accepts again after files ran out; also keeps `closed` asynchronous */
     struct gs_seed *seeds[GS_TRANSPORT_SEEDS_MAX];
     uint32_t seed_count;
     struct gs_connection *oldest, *newest;
@@ -108,14 +108,13 @@ struct gs_transport {
 /* One part of the transport is gone; the last one frees it. */
 void gs_transport_part_closed(struct gs_transport *transport);
 
-/* A new connection, DIALING for `seed` or HALF_OPEN without one; NULL when out of memory. */
+/* A new connection, DIALING for `seed` or HALF_OPEN without one. */
 struct gs_connection *gs_connection_new(struct gs_transport *transport, struct gs_seed *seed);
 /* The socket is connected: starts the handshake and the clock. Closes the connection when that fails. */
 void gs_connection_begin(struct gs_connection *connection);
 /* Writes and takes `bytes`; closes the connection when that fails. */
 void gs_connection_write(struct gs_connection *connection, struct gs_buffer *bytes);
-/* transport_uv_queue.c: queues a message on an UP connection, and writes what there is room for. GS_ENOMEM, GS_ETOOBIG.
- */
+/* transport_uv_queue.c: queues a message on an UP connection, and writes what there is room for. GS_ETOOBIG. */
 int gs_connection_send(struct gs_connection *connection, enum gs_lane lane, const void *bytes, size_t length);
 /* Writes more of what waits; closes the connection when that fails. */
 void gs_connection_pump(struct gs_connection *connection);
@@ -144,8 +143,7 @@ void gs_accept(uv_stream_t *listener, int status);
 /* The same after a pause, with which the retry timer begins. */
 void gs_accept_again(uv_timer_t *retry);
 
-/* Adds a seed that is dialed at once, or, if it is one of `key`, soon (gs_seed_begin_learned). NULL when out of memory.
- */
+/* Adds a seed that is dialed at once, or, if it is one of `key`, soon (gs_seed_begin_learned). */
 struct gs_seed *gs_seed_new(struct gs_transport *transport, const struct gs_address *address, const gs_public_key *key);
 /* The seed's connection is gone: dials again later. */
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection);

@@ -56,9 +56,7 @@ int gs_transport_learn(struct gs_transport *transport, const gs_public_key *key,
         if (transport->seed_count >= GS_TRANSPORT_SEEDS_MAX) {
             return GS_ETOOBIG;
         }
-        if (gs_seed_new(transport, &address, key) == NULL) {
-            return GS_ENOMEM;
-        }
+        gs_seed_new(transport, &address, key);
     }
     return 0;
 }

@@ -114,9 +114,6 @@ int gs_connection_send(struct gs_connection *connection, enum gs_lane lane, cons
         return 0;
     }
     struct gs_outgoing *message = malloc(sizeof *message + length);
-    if (message == NULL) {
-        return GS_ENOMEM;
-    }
     *message = (struct gs_outgoing){.lane = lane, .length = length};
     if (length > 0) {
         memcpy(message->bytes, bytes, length);

@@ -47,10 +47,6 @@ static void dial(struct gs_seed *seed, const struct sockaddr *address) {
         return; /* the name was resolved during the pause */
     }
     struct gs_connection *connection = gs_connection_new(seed->transport, seed);
-    if (connection == NULL) {
-        retry_later(seed);
-        return;
-    }
     seed->connection = connection;
     seed->transport->stats.dialed++;
     connection->connect.data = connection;
@@ -95,10 +91,6 @@ static void resolve(struct gs_seed *seed) {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     char port[6];
     struct gs_lookup *lookup = calloc(1, sizeof *lookup);
-    if (lookup == NULL) {
-        retry_later(seed);
-        return;
-    }
     size_t at = sizeof port - 1;
     uint16_t rest = seed->address.port;
     port[at] = 0;
@@ -150,9 +142,6 @@ static void on_timer(uv_timer_t *timer) {
 struct gs_seed *gs_seed_new(struct gs_transport *transport, const struct gs_address *address,
                             const gs_public_key *key) {
     struct gs_seed *seed = calloc(1, sizeof *seed);
-    if (seed == NULL) {
-        return NULL;
-    }
     seed->transport = transport;
     seed->address = *address;
     seed->backoff_ms = GS_SEED_BACKOFF_MIN_MS;

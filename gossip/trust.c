@@ -197,9 +197,7 @@ static int append_entry(struct gs_trust *trust, const struct gs_trust_entry *ent
         return gs_problem_set(problem, GS_ETOOBIG, line, "more than %d keys", GS_TRUST_MAX);
     }
     uint32_t capacity = trust->count; /* at least; the list is short, and stores no capacity */
-    if (gs_array_grow(NULL, &trust->entries, trust->count, &capacity, 16, sizeof *trust->entries) != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, line, "%s", gs_error_message(GS_ENOMEM));
-    }
+    gs_array_grow(NULL, &trust->entries, trust->count, &capacity, 16, sizeof *trust->entries);
     trust->entries[trust->count++] = *entry;
     return 0;
 }

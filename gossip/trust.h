@@ -36,9 +36,9 @@ struct gs_trust {
     uint32_t count;
 };
 
-/* Parses `text`. Errors name the line: GS_EINVAL (bad region name, bad key, unknown word, duplicate key, a
- * rotation of a key that the region does not have or that has another successor), GS_ESIGNATURE, GS_ETOOBIG, GS_ENOMEM.
- * `ret_trust` is overwritten only on success; close the old one first. */
+/* Parses `text`. Errors name the line: GS_EINVAL (bad region name, bad key, unknown word, duplicate key, a rotation of
+ * a key that the region does not have or that has another successor), GS_ESIGNATURE, GS_ETOOBIG. `ret_trust` is
+ * overwritten only on success; close the old one first. */
 int gs_trust_parse(const char *text, size_t length, struct gs_trust *ret_trust, struct gs_problem *problem);
 void gs_trust_close(struct gs_trust *trust);
 

@@ -44,7 +44,8 @@ static int make_room(struct gs_vector *vector) {
     if (vector->count >= GS_VECTOR_MAX) {
         return GS_ETOOBIG;
     }
-    return gs_array_grow(NULL, &vector->heads, vector->count, &vector->capacity, 8, sizeof(*vector->heads));
+    gs_array_grow(NULL, &vector->heads, vector->count, &vector->capacity, 8, sizeof(*vector->heads));
+    return 0;
 }
 
 int gs_vector_set(struct gs_vector *vector, const struct gs_head *head) {
@@ -74,23 +75,18 @@ void gs_vector_remove(struct gs_vector *vector, const gs_origin *origin) {
     }
 }
 
-int gs_vector_copy(struct gs_vector *vector, const struct gs_vector *from) {
+void gs_vector_copy(struct gs_vector *vector, const struct gs_vector *from) {
     if (vector == from) {
-        return 0;
+        return;
     }
     if (from->count > vector->capacity) {
-        struct gs_head *heads = realloc(vector->heads, from->count * sizeof *heads);
-        if (heads == NULL) {
-            return GS_ENOMEM;
-        }
-        vector->heads = heads;
+        vector->heads = realloc(vector->heads, from->count * sizeof *vector->heads);
         vector->capacity = from->count;
     }
     if (from->count > 0) {
         memcpy(vector->heads, from->heads, from->count * sizeof *vector->heads);
     }
     vector->count = from->count;
-    return 0;
 }
 
 static bool head_equal(const struct gs_head *a, const struct gs_head *b) {

@@ -31,12 +31,12 @@ uint64_t gs_vector_seq(const struct gs_vector *vector, const gs_origin *origin);
 
 /* The number of events that `wanted` covers and `has` does not. */
 uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted);
-/* Sets (adds or replaces) a head. 0, GS_ENOMEM, or GS_ETOOBIG past GS_VECTOR_MAX origins. */
+/* Sets (adds or replaces) a head. 0 or GS_ETOOBIG past GS_VECTOR_MAX origins. */
 int gs_vector_set(struct gs_vector *vector, const struct gs_head *head);
 /* Takes a head out, if it is there. */
 void gs_vector_remove(struct gs_vector *vector, const gs_origin *origin);
-/* Copies `from` over `vector`. 0 or GS_ENOMEM (then unchanged). */
-int gs_vector_copy(struct gs_vector *vector, const struct gs_vector *from);
+/* Copies `from` over `vector`. */
+void gs_vector_copy(struct gs_vector *vector, const struct gs_vector *from);
 bool gs_vector_equal(const struct gs_vector *a, const struct gs_vector *b);
 /* Lowers `vector` to what `other` has, too: the pointwise minimum. */
 void gs_vector_meet(struct gs_vector *vector, const struct gs_vector *other);

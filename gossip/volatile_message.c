@@ -62,9 +62,6 @@ int gs_volatile_message_read(struct gs_reader *reader, uint32_t length, struct g
         return reader->error;
     }
     ret_message->items = calloc(count, sizeof *ret_message->items);
-    if (ret_message->items == NULL) {
-        return GS_ENOMEM;
-    }
     ret_message->count = count;
     for (uint32_t i = 0; i < count && reader->error == 0; i++) {
         read_item(reader, &ret_message->items[i]);

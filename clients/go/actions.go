@@ -51,7 +51,7 @@ func (c *Client) shardForAction(ctx context.Context, r *request, key string) (*C
 	}
 	// An unsettled call returns to its shard even if no token is available, so that it is reported as uncertain.
 	for _, shard := range c.shards() {
-		if !r.reads && !c.config.AutoShards && shard.isUnsettled(key) {
+		if !r.reads && !c.isAuto() && shard.isUnsettled(key) {
 			return shard, nil
 		}
 	}

@@ -17,6 +17,7 @@ import (
 const (
 	attemptTimeout   = 5 * time.Second // in addition to the request's wait
 	maxResponseBytes = 256 << 20       // of an HTTP body or a WebSocket message
+	maxHTTPAttempts  = 64              // to one region, without long polls
 	regionHeader     = "Idempotency-Region"
 	askHeirAfter     = time.Second      // most uncertain writes are settled earlier, without asking another region
 	questionTimeout  = 2 * time.Second  // of a question for an heir or for room
@@ -140,15 +141,13 @@ func (c *Client) askForHeir(ctx context.Context, pinned *region, name string, de
 	return decider
 }
 
-// attemptNamed makes an attempt that only the region which is now at this address may apply.
-func (c *Client) attemptNamed(ctx context.Context, region *region, r *request, deadline time.Time) attempt {
-	if _, isKnown := region.currentName(); !isKnown && !c.config.DisableWebSocket && fitsSocket(r) {
-		opening, cancel := context.WithDeadline(ctx, deadline)
-		r.skipsSocket = c.requestSocket(opening, region) == nil // Its first response has the name.
-		cancel()
-		defer func() { r.skipsSocket = false }()
+// askForName gets the region's name, and tests the region once during a slow opening. Concurrent calls take turns.
+func (c *Client) askForName(ctx context.Context, region *region, slow chan struct{}, deadline time.Time) attempt {
+	if err := region.enter(ctx, region.naming, deadline); err != nil {
+		return attempt{err: err, class: notApplied}
 	}
-	if _, isKnown := region.currentName(); !isKnown {
+	defer func() { <-region.naming }()
+	if _, isKnown := region.currentName(); !isKnown || slow != nil && slow != region.tested {
 		if a := c.exchange(ctx, region, askName, "", 0, deadline); a.class != final {
 			a.class = notApplied
 			return a
@@ -156,15 +155,46 @@ func (c *Client) attemptNamed(ctx context.Context, region *region, r *request, d
 			return a
 		}
 		region.setName("")
+		region.tested = slow
 	}
-	r.regionName, _ = region.currentName()
-	return c.attempt(ctx, region, r, deadline)
+	return attempt{}
 }
 
-// attempt sends the request once. A request carries one causal token, so any others are sent first.
-func (c *Client) attempt(ctx context.Context, region *region, r *request, deadline time.Time) attempt {
+// await returns nil if the channel is closed before the deadline.
+func await(ctx context.Context, done chan struct{}, deadline time.Time) error {
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// attempt sends the request once. A request carries one causal token, so any others are sent first. With takesName,
+// only the region which is now at this address may apply it.
+func (c *Client) attempt(ctx context.Context, region *region, r *request, deadline time.Time, takesName bool) attempt {
 	if r == discovery {
 		return c.exchange(ctx, region, r, "", 0, deadline)
+	}
+	_, opening := c.requestSocket(region, r)
+	patience, testsAt := time.Now().Add(time.Until(deadline)/4), time.Now().Add(openingWait)
+	if opening != nil && testsAt.Before(patience) && await(ctx, opening, testsAt) != nil {
+		if a := c.askForName(ctx, region, opening, deadline); a.err != nil {
+			return a
+		}
+	}
+	if opening != nil {
+		_ = await(ctx, opening, patience) // Without a WebSocket, the attempt uses HTTP.
+	}
+	if _, isKnown := region.currentName(); takesName && !isKnown {
+		if a := c.askForName(ctx, region, nil, deadline); a.err != nil {
+			return a
+		}
+	}
+	if takesName {
+		r.regionName, _ = region.currentName()
 	}
 	tokens, serial := c.causal.foreign(region)
 	if len(tokens) > 1 {
@@ -183,18 +213,10 @@ func (c *Client) attempt(ctx context.Context, region *region, r *request, deadli
 
 // catchUp sends all causal tokens of other regions. Concurrent calls take turns, so each token is sent only once.
 func (c *Client) catchUp(ctx context.Context, region *region, deadline time.Time) attempt {
-	turn, cancel := context.WithDeadline(ctx, deadline)
-	defer cancel()
-	began := time.Now()
-	select {
-	case region.catchingUp <- struct{}{}:
-		defer func() { <-region.catchingUp }()
-	case <-turn.Done():
-		return attempt{err: turn.Err(), class: notApplied}
+	if err := region.enter(ctx, region.catchingUp, deadline); err != nil {
+		return attempt{err: err, class: notApplied}
 	}
-	if region.failedSince(began) {
-		return attempt{err: errors.New(region.url + " is unavailable"), class: notApplied}
-	}
+	defer func() { <-region.catchingUp }()
 	tokens, serial := c.causal.foreign(region)
 	for _, token := range tokens {
 		if a := c.exchange(ctx, region, emptyRead, token, serial, deadline); a.class != final {
@@ -208,6 +230,14 @@ func (c *Client) catchUp(ctx context.Context, region *region, deadline time.Time
 func (c *Client) exchange(
 	ctx context.Context, region *region, r *request, carried string, serial uint64, deadline time.Time,
 ) attempt {
+	s, _ := c.requestSocket(region, r)
+	// The questions for a name, an heir, room or shards do not queue, because each is shared.
+	if s == nil && !r.asksName && r != discovery && (r.wait == 0 || !r.polls && !(r.reads && r.query.Has("wait"))) {
+		if err := region.enter(ctx, region.slots, deadline.Add(-time.Until(deadline)/5)); err != nil {
+			return attempt{err: err, class: notApplied}
+		}
+		defer func() { <-region.slots }()
+	}
 	began := time.Now()
 	if end := began.Add(attemptTimeout + r.wait); end.Before(deadline) {
 		deadline = end
@@ -224,10 +254,6 @@ func (c *Client) exchange(
 	if carried != "" {
 		headers["Causal-Token"] = carried
 	}
-	var s *socket
-	if !c.config.DisableWebSocket && fitsSocket(r) && !r.skipsSocket {
-		s = c.requestSocket(ctx, region)
-	}
 
 	var a attempt
 	if a.token, a.err = c.accessToken(ctx); a.err != nil {
@@ -235,13 +261,14 @@ func (c *Client) exchange(
 	}
 	sent := false
 	deadline, _ = ctx.Deadline() // The caller's context may end earlier.
+	addDeadline(headers, r, deadline)
 	if s != nil {
-		addDeadline(headers, r, deadline)
-		a.response, sent, a.err = s.request(ctx, r, headers, a.token)
-	}
-	if s == nil || (!sent && ctx.Err() == nil) {
-		s = nil
-		addDeadline(headers, r, deadline)
+		if a.response, sent, a.err = s.request(ctx, r, headers, a.token); !sent && ctx.Err() == nil {
+			plain := *r
+			plain.skipsSocket = true
+			return c.exchange(ctx, region, &plain, carried, serial, deadline)
+		}
+	} else {
 		a.response, sent, a.err = c.requestOverHTTP(ctx, region, r, headers, a.token)
 		if a.err != nil && sent && ctx.Err() != context.Canceled {
 			region.http.CloseIdleConnections() // They are probably dead too, and each would cost an attempt.

@@ -107,6 +107,9 @@ func stateOf(response *Response, err error) (*State, error) {
 	state, err := decoded[State](response, err)
 	if err == nil {
 		state.ETag = response.Header.Get("ETag")
+		if state.StateOmitted {
+			state.Value = JSON(omitted)
+		}
 	}
 	return state, err
 }

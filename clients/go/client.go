@@ -35,9 +35,10 @@ type Config struct {
 	DisableWebSocket bool
 	// TLS configures https and wss connections.
 	TLS *tls.Config
-	// Shards is the number of shards, or 0 for a deployment without shards. Regions then lists the routers.
+	// Shards fixes the number of shards. With 0, the client learns it from responses, and follows splits. With shards,
+	// Regions lists the routers.
 	Shards int
-	// AutoShards makes the client learn the number of shards, if any, and follow splits. Shards must then be 0.
+	// AutoShards makes the client ask for the number of shards before its first call. Shards must then be 0.
 	AutoShards bool
 }
 
@@ -96,7 +97,7 @@ func New(config Config) (*Client, error) {
 
 func (c *Client) addRegion(r *region) {
 	r.index, r.http, r.catchingUp = len(c.regions), newHTTPClient(c.config.TLS), make(chan struct{}, 1)
-	r.asking = make(chan struct{}, 1)
+	r.asking, r.naming, r.slots = make(chan struct{}, 1), make(chan struct{}, 1), make(chan struct{}, maxHTTPAttempts)
 	c.regions = append(c.regions, r)
 }
 
@@ -111,7 +112,7 @@ func newHTTPClient(config *tls.Config) *http.Client {
 			TLSClientConfig:     config.Clone(),
 			TLSNextProto:        map[string]func(string, *tls.Conn) http.RoundTripper{},
 			TLSHandshakeTimeout: attemptTimeout,
-			MaxIdleConnsPerHost: 64,
+			MaxIdleConnsPerHost: maxHTTPAttempts,
 			IdleConnTimeout:     30 * time.Second,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -146,7 +147,7 @@ func (c *Client) CausalToken() string {
 func (c *Client) AddCausalToken(token string) error {
 	c.layout.mutex.Lock()
 	defer c.layout.mutex.Unlock()
-	if isAuto := c.config.AutoShards; isAuto && strings.Contains(token, ":") || !isAuto && c.routes() {
+	if isAuto := c.isAuto(); isAuto && strings.Contains(token, ":") || !isAuto && c.routes() {
 		return c.layout.addJoinedTokens(token)
 	}
 	for _, shard := range c.covered() {

@@ -11,11 +11,17 @@ import (
 // JSON is an encoded JSON value. It can be written back unchanged, for example as the state of Put.
 type JSON []byte
 
+// omitted stands for an omitted state. It is not valid JSON, so that nothing can decode or write it.
+const omitted = "(omitted)"
+
 // Decode works like json.Unmarshal, except that a number in an interface value becomes a json.Number, so 64-bit
 // integers stay exact. Decoding an empty JSON leaves the target unchanged.
 func (j JSON) Decode(target any) error {
 	if len(j) == 0 {
 		return nil
+	}
+	if string(j) == omitted {
+		return ErrStateOmitted
 	}
 	decoder := json.NewDecoder(bytes.NewReader(j))
 	decoder.UseNumber()
@@ -63,6 +69,9 @@ type State struct {
 	ExpiresAt time.Time `json:"expiresAt"`
 	// AlreadyApplied means that the name in Patch.Once had been used, so nothing was written.
 	AlreadyApplied bool `json:"alreadyApplied"`
+	// StateOmitted means that the write only scored or appended, and that the state exceeds 64 KiB. Value then fails to
+	// decode, with ErrStateOmitted. The option ReturnState prevents that.
+	StateOmitted bool `json:"stateOmitted,omitempty"`
 	// ETag is the argument for IfMatch and BaseVersion. Only calls for a single aggregate set it.
 	ETag string `json:"-"`
 }

@@ -9,7 +9,10 @@ import (
 // ErrClosed is the cause of errors after Client.Close.
 var ErrClosed = errors.New("the client is closed")
 
-// Code is a problem code. Test for one with errors.Is(err, globalstate.NotFound). Any code in docs/errors.md can be
+// ErrStateOmitted is the error of decoding the Value of a State that has StateOmitted.
+var ErrStateOmitted = errors.New("the write succeeded, but omitted its large state: pass ReturnState()")
+
+// Code is a problem code. Test for one with errors.Is(err, globalstate.NotFound). Any code in errors.md can be
 // written as Code("name").
 type Code string
 

@@ -28,7 +28,10 @@ func onNode(t *testing.T, test func(t *testing.T, client *Client, kind string)) 
 				DisableWebSocket: transport == "http", Timeout: 2 * time.Minute,
 			}))
 			defer client.Close()
-			for transport == "websocket" && client.requestSocket(background, client.regions[0]) == nil {
+			for transport == "websocket" {
+				if s, _ := client.requestSocket(client.regions[0], emptyRead); s != nil {
+					break
+				}
 				time.Sleep(10 * time.Millisecond)
 			}
 			test(t, client, kind)

@@ -1,6 +1,7 @@
 package globalstate
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
 	"net/http"
@@ -26,6 +27,9 @@ type region struct {
 	catchingUp chan struct{} // a lock, held by the call that sends additional causal tokens
 	asking     chan struct{} // a lock, held by the call that asks for the region's heir
 	answer     heirAnswer    // protected by asking
+	naming     chan struct{} // a lock, held by the call that asks for the region's name
+	tested     chan struct{} // the opening during which a call last did so; protected by naming
+	slots      chan struct{} // has an element for each HTTP attempt in progress
 
 	overload overload // protected by the mutex of Client.load
 
@@ -96,10 +100,23 @@ func (r *region) resume() {
 	r.failures, r.suspendedUntil = 0, time.Time{}
 }
 
-func (r *region) failedSince(began time.Time) bool {
+// enter adds an element to a lock or semaphore, unless the deadline passes or the region fails before there is room.
+func (r *region) enter(ctx context.Context, places chan struct{}, deadline time.Time) error {
+	began := time.Now()
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	select {
+	case places <- struct{}{}:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	return r.failures > 0 && r.failedAt.After(began)
+	if r.failures > 0 && r.failedAt.After(began) {
+		<-places
+		return fmt.Errorf("%s is unavailable", r.url)
+	}
+	return nil
 }
 
 // suspension returns the remaining time, or 0.

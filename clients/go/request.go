@@ -26,7 +26,7 @@ type request struct {
 	needsKey      bool // the client generates an idempotency key unless the application supplies one
 	polls         bool // take or done, which are retried without a key
 	overSocket    bool
-	skipsSocket   bool // this attempt has already waited for the WebSocket in vain
+	skipsSocket   bool // the WebSocket could not send this attempt
 	isAction      bool
 	isRetry       bool // the write has a key, and an earlier attempt is uncertain
 	asksName      bool // the causal token of the response does not count
@@ -47,6 +47,9 @@ func Param[V ~string | ~int | ~int64 | ~bool](name string, value V) Option {
 
 // Fields limits the returned states to these paths.
 func Fields(paths ...string) Option { return Param("fields", strings.Join(paths, ",")) }
+
+// ReturnState makes a score or an append also return a state above 64 KiB.
+func ReturnState() Option { return Header("Prefer", "return=representation") }
 
 // IdempotencyKey replaces the key that the client generates for a write. With "", the write has no key.
 func IdempotencyKey(key string) Option { return Header(keyHeader, key) }

@@ -20,7 +20,7 @@ func (c *Client) send(ctx context.Context, r *request) (*Response, error) {
 			return nil, &NotSentError{fmt.Errorf("cannot generate an idempotency key: %w", err)}
 		}
 	}
-	if c.config.AutoShards { // Each attempt chooses its shard.
+	if c.isAuto() { // Each attempt chooses its shard.
 		response, err := c.sendWithKey(ctx, r, key, generates)
 		if err != nil {
 			return nil, err
@@ -140,13 +140,11 @@ func (c *Client) retry(ctx context.Context, r *request, deadline time.Time, earl
 			r.isRetry = isRetry // Calls share some requests, which must therefore not be assigned to.
 		}
 		var a attempt
-		// A write that took every new name would never meet it behind a balancer that alternates between regions.
-		if namesRegion && p.uncertain == nil && misses&(misses-1) == 0 {
-			a = shard.attemptNamed(ctx, region, r, deadline)
-		} else if target == nil {
+		if target == nil {
 			a = attempt{err: errors.New(region.url + " has no heir yet"), class: notApplied}
 		} else {
-			a = shard.attempt(ctx, target, r, deadline)
+			// A write that took every new name would never meet it behind a balancer that alternates between regions.
+			a = shard.attempt(ctx, target, r, deadline, namesRegion && p.uncertain == nil && misses&(misses-1) == 0)
 		}
 		if target != nil {
 			shard.reviewLoad(target, a.isLoad)

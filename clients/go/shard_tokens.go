@@ -56,7 +56,7 @@ func (l *layout) addToken(shards []*Client, t importedToken) bool {
 		}
 		return true
 	}
-	if !l.root.config.AutoShards || t.index >= maxShards {
+	if !l.root.isAuto() || t.index >= maxShards {
 		return false
 	}
 	if l.held = append(l.held, t); len(l.held) > maxHeldTokens {

@@ -16,7 +16,7 @@ const (
 	shardHeader = "Shard"
 )
 
-// ShardCount returns the number of shards, or 1 without shards. With Config.AutoShards, it is the number that the
+// ShardCount returns the number of shards, or 1 without shards. Without Config.Shards, it is the number that the
 // client has learned so far.
 func (c *Client) ShardCount() int { return len(c.shards()) }
 
@@ -125,7 +125,7 @@ func shardRequired(call string) error {
 
 // checkShard returns a *Problem if a response comes from another shard, or from another number of shards.
 func (c *Client) checkShard(header http.Header) error {
-	if c.shard == "" && !c.config.AutoShards {
+	if c.shard == "" && !c.isAuto() {
 		return nil
 	}
 	actual, expected := header.Get(shardHeader), strconv.Itoa(c.index)+"/"+strconv.Itoa(c.count)

@@ -13,7 +13,7 @@ import (
 
 const (
 	maxSocketBytes = 1 << 20
-	openingWait    = time.Second // then a call uses HTTP while the WebSocket is still being opened
+	openingWait    = time.Second // then a call that waits for the WebSocket tests the region over HTTP
 	minSilence     = 500 * time.Millisecond
 )
 
@@ -24,37 +24,25 @@ func fitsSocket(r *request) bool {
 	return r.overSocket && !(r.polls && r.wait > 0) && len(r.path)+len(r.body) <= maxSocketBytes && utf8.Valid(r.body)
 }
 
-// requestSocket returns the region's socket for requests, or nil if the call has to use HTTP.
-func (c *Client) requestSocket(ctx context.Context, r *region) *socket {
+// requestSocket returns the region's socket if it can carry the request. Otherwise it may return the channel of an
+// opening for which the call should wait.
+func (c *Client) requestSocket(r *region, request *request) (_ *socket, opening chan struct{}) {
+	if c.config.DisableWebSocket || request.skipsSocket || !fitsSocket(request) {
+		return nil, nil
+	}
 	r.mutex.Lock()
-	if s := r.socket; s != nil && !s.hasEnded() {
-		r.mutex.Unlock()
-		return s
+	defer r.mutex.Unlock()
+	if r.socket != nil && !r.socket.hasEnded() {
+		return r.socket, nil
 	}
 	if r.opening == nil && time.Now().After(r.reopenAt) && c.replaced.delay() <= 0 {
 		r.opening = make(chan struct{})
 		go c.openRequestSocket(r)
 	}
-	opening, hasFailed := r.opening, r.openFailures > 0
-	r.mutex.Unlock()
-	if opening == nil || hasFailed {
-		return nil
+	if r.openFailures > 0 {
+		return nil, nil
 	}
-	deadline, _ := ctx.Deadline()
-	wait := time.Until(deadline) / 2 // leaves time for HTTP
-	if wait > openingWait {
-		wait = openingWait
-	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-opening:
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	return r.socket
+	return nil, r.opening
 }
 
 func (c *Client) openRequestSocket(r *region) {

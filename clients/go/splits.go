@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// layout holds the current shard clients. With Config.AutoShards, it replaces them with their successors after a split
+// layout holds the current shard clients. Without Config.Shards, it replaces them with their successors after a split
 // (specification, section 14).
 type layout struct {
 	root           *Client
@@ -28,9 +28,9 @@ type layout struct {
 
 var discovery = &request{method: "GET", path: "/health", reads: true}
 
-// DiscoverShards returns ShardCount. With Config.AutoShards, it first asks a region for the current number.
+// DiscoverShards returns ShardCount. Without Config.Shards, it first asks a region for the current number.
 func (c *Client) DiscoverShards(ctx context.Context) (count int, err error) {
-	if c.config.AutoShards {
+	if c.isAuto() {
 		if _, err = c.layout.root.retry(ctx, discovery, time.Now().Add(c.config.Timeout), uncertainWrite{}); err == nil {
 			c.layout.needsDiscovery.Store(false)
 		}
@@ -40,8 +40,11 @@ func (c *Client) DiscoverShards(ctx context.Context) (count int, err error) {
 
 func (c *Client) shards() []*Client { return *c.layout.current.Load() }
 
+// isAuto reports whether the client learns the number of shards.
+func (c *Client) isAuto() bool { return c.config.Shards == 0 }
+
 // isRetired reports whether the client's shard was split.
-func (c *Client) isRetired() bool { return c.config.AutoShards && c.routes() }
+func (c *Client) isRetired() bool { return c.isAuto() && c.routes() }
 
 // covers reports whether the current shard with this index is the client's own shard, or a part of it.
 func (c *Client) covers(index int) bool { return c.count == 0 || index%c.count == c.index }
@@ -72,7 +75,7 @@ func (l *layout) grow(count int) {
 			config: p.config, dialer: p.dialer, layout: l, index: i, count: count, shard: strconv.Itoa(i),
 			keys: &unsettledKeys{},
 		}
-		if p.config.AutoShards {
+		if p.isAuto() {
 			shard.shard += "/" + strconv.Itoa(count) // A router with another number of shards rejects this form.
 			shard.keys = p.keys
 		}
@@ -100,7 +103,7 @@ func (l *layout) discover(ctx context.Context, region int, limit time.Duration) 
 		done = make(chan struct{})
 		l.discoveries[region] = done
 		go func() {
-			l.root.attempt(l.root.lifetime, l.root.regions[region], discovery, time.Now().Add(attemptTimeout))
+			l.root.exchange(l.root.lifetime, l.root.regions[region], discovery, "", 0, time.Now().Add(attemptTimeout))
 			l.mutex.Lock()
 			defer l.mutex.Unlock()
 			l.needsDiscovery.Store(len(l.held) > 0)
@@ -109,12 +112,7 @@ func (l *layout) discover(ctx context.Context, region int, limit time.Duration) 
 		}()
 	}
 	l.mutex.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	select {
-	case <-done:
-	case <-ctx.Done():
-	}
+	_ = await(ctx, done, time.Now().Add(limit)) // The call proceeds without the answer.
 }
 
 // placeHeldTokens repeats the discovery while calls would lack an imported causal token, because its shard is unknown.
@@ -133,7 +131,7 @@ func (l *layout) placeHeldTokens(ctx context.Context, deadline time.Time) (err e
 // observe follows the split that a response reveals, and records its causal token for the shard that issued it.
 func (c *Client) observe(region *region, r *request, response *Response, serial uint64, carried string) {
 	token, named := response.Header.Get("Causal-Token"), response.Header.Get(shardHeader)
-	if !c.config.AutoShards {
+	if !c.isAuto() {
 		c.causal.record(region, token, serial, carried)
 		return
 	}
@@ -157,7 +155,7 @@ func (c *Client) observe(region *region, r *request, response *Response, serial 
 
 // isMisrouted reports whether a final error shows that the region has another number of shards.
 func (c *Client) isMisrouted(err error, header http.Header) bool {
-	if !c.config.AutoShards || err == nil {
+	if !c.isAuto() || err == nil {
 		return false
 	}
 	if named := header.Get(shardHeader); named != "" {

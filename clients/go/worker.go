@@ -34,10 +34,10 @@ type Worker struct {
 // Work processes a subscription's events in order, on the calling goroutine. It returns when the context ends, the
 // client is closed, or the node rejects a request with a final *Problem. The error is never nil.
 //
-// With Config.AutoShards, Work covers all shards into which the client's shard is split. The callbacks then run on
+// Without Config.Shards, Work covers all shards into which the client's shard is split. The callbacks then run on
 // other goroutines, one at a time.
 func (c *Client) Work(ctx context.Context, w Worker) error {
-	if c.routes() && !c.config.AutoShards {
+	if c.routes() && !c.isAuto() {
 		return shardRequired("a worker")
 	}
 	if w.Handle == nil || w.Region < 0 || w.Region >= len(c.regions) {

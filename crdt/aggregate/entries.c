@@ -2,6 +2,7 @@
 
 #include "crdt/aggregate/impl.h"
 #include "crdt/dots/root.h"
+#include "crdt/packed/places.h"
 #include "crdt/schema/alias.h"
 #include "crdt/types/board.h"
 #include "crdt/types/log_since.h"
@@ -22,7 +23,7 @@ enum {
     BASE64 = sodium_base64_VARIANT_URLSAFE_NO_PADDING
 };
 
-/* A source of entries: a collection field, the root map, or an array in a register. */
+/* A source of entries: a map, another collection field, or an array in a register. */
 struct collection {
     const struct gs_merged_runs *merges;
     const struct gs_aggregate *aggregate;
@@ -32,32 +33,74 @@ struct collection {
     uint32_t total;
     int type; /* 0: an array in a register, or nothing */
     bool is_ascending;
-    bool is_backward; /* places count from the end of a list or log */
-    /* The aggregate itself: its fields under all their names. */
-    struct gs_shown_name *names;
+    bool is_backward;       /* places count from the end of a list or log */
+    struct gs_dot_map *map; /* a map field or the root, which have no `entries` and no `store` */
+    bool is_root;
+    struct gs_shown_name *aliases; /* the root's additional names for renamed fields, sorted */
+    uint32_t alias_count;
     /* What a register shows: a canonical array. */
     struct gs_slice array;
 };
 
-/* The fields of the root, renamed ones under all their names. */
-static int list_root(const struct gs_aggregate *aggregate, const struct gs_schema *schema, struct gs_arena *arena,
-                     struct collection *collection) {
-    const struct gs_dot_map *root = &aggregate->root;
-    uint32_t renames = schema ? schema->rename_count : 0;
-    size_t room = gs_dot_map_count(root) + (size_t)renames * GS_SCHEMA_NAMES_MAX + 1;
-    struct gs_shown_name *names = gs_arena_alloc(arena, room * sizeof(*names));
-    uint32_t count = 0;
-    if (!names) {
+/* Opens a map. The root lists its renamed fields under all their names; `schema` is NULL for any other map. */
+static int open_map(struct gs_dot_map *map, const struct gs_schema *schema, struct gs_arena *arena,
+                    struct collection *collection) {
+    const size_t room = schema ? (size_t)schema->rename_count * GS_SCHEMA_NAMES_MAX : 0;
+    collection->aliases = gs_arena_alloc(arena, (room + 1) * sizeof(*collection->aliases));
+    if (!collection->aliases) {
         return GS_ENOMEM;
     }
-    for (const struct gs_field *f = NULL; (f = gs_root_next_shown(root, f));) {
-        names[count++] = (struct gs_shown_name){.name = gs_field_name(f), .field = f};
-    }
-    count = gs_schema_list_aliases(schema, aggregate, names, count);
-    collection->names = names;
+    collection->alias_count = gs_schema_list_aliases(schema, collection->aggregate, collection->aliases, 0);
+    collection->map = map;
+    collection->is_root = map == &collection->aggregate->root;
     collection->type = GS_TYPE_MAP;
-    collection->total = count;
+    collection->total = gs_map_places_count(map, collection->is_root) + collection->alias_count;
     return 0;
+}
+
+/* Returns the number of a map's entries before `name`. */
+static uint32_t count_before(const struct collection *collection, struct gs_slice name) {
+    uint32_t aliases = 0;
+    while (aliases < collection->alias_count && gs_slice_compare(collection->aliases[aliases].name, name) < 0) {
+        aliases++;
+    }
+    return aliases + gs_map_places_before(collection->map, collection->is_root, name);
+}
+
+/* Returns a map's entry of that name. Its field is NULL if there is none. */
+static struct gs_shown_name find_shown(const struct collection *collection, struct gs_slice name) {
+    const struct gs_field *field =
+        collection->is_root && gs_expiry_is_name(name) ? NULL : gs_dot_map_shown(collection->map, name);
+    const struct gs_shown_name *alias = bsearch(&(struct gs_shown_name){.name = name}, collection->aliases,
+                                                collection->alias_count, sizeof(*alias), gs_shown_name_compare);
+    return alias ? *alias : (struct gs_shown_name){.name = field ? gs_field_name(field) : name, .field = field};
+}
+
+/* Appends `count` entries of a map, which must exist, unless `out` is NULL. Returns the name of the last one. */
+static struct gs_slice visit_map(const struct collection *collection, uint32_t from, uint32_t count,
+                                 struct gs_buffer *out) {
+    const struct gs_shown_name *alias = collection->aliases;
+    const struct gs_shown_name *end = alias + collection->alias_count;
+    while (alias < end && count_before(collection, alias->name) < from) {
+        alias++;
+    }
+    struct gs_map_members members =
+        gs_map_places_seek(collection->map, collection->is_root, from - (uint32_t)(alias - collection->aliases));
+    struct gs_shown_name entry = {0};
+    for (bool has_member = gs_map_members_next(&members); count > 0; count--) {
+        const bool is_alias = alias < end && (!has_member || gs_slice_compare(alias->name, members.name) < 0);
+        entry = is_alias ? *alias++ : (struct gs_shown_name){.name = members.name, .field = members.field};
+        if (out && entry.field) {
+            gs_map_write_entry(entry.name, entry.field, out);
+        } else if (out) {
+            gs_json_object(out, NULL);
+            gs_json_slice(out, "key", entry.name);
+            gs_json_raw(out, "value", members.json);
+            gs_json_end_object(out);
+        }
+        has_member = is_alias || count == 1 ? has_member : gs_map_members_next(&members);
+    }
+    return entry.name;
 }
 
 /* Reads the array that a register or multi-value register shows. */
@@ -84,7 +127,7 @@ static int open_collection(const struct gs_aggregate *aggregate, const struct gs
     struct gs_path stored = *path;
     int error = gs_schema_resolve_path(schema, aggregate, arena, &stored);
     if (error != 0 || path->depth == 0) {
-        return error != 0 ? error : list_root(aggregate, schema, arena, collection);
+        return error != 0 ? error : open_map((struct gs_dot_map *)&aggregate->root, schema, arena, collection);
     }
     const struct gs_field *field = gs_expiry_is_at(&stored) ? NULL : gs_dot_map_shown_at(&aggregate->root, &stored);
     const struct gs_field *board = wanted->has_season ? gs_board_at(&aggregate->root, &stored) : NULL;
@@ -93,6 +136,9 @@ static int open_collection(const struct gs_aggregate *aggregate, const struct gs
     }
     if (!field) {
         return 0;
+    }
+    if (field->type == GS_TYPE_MAP) {
+        return open_map(field->store.map, NULL, arena, collection);
     }
     collection->entries = gs_field_ops(field)->entries;
     if (!collection->entries) {
@@ -139,31 +185,35 @@ static void write_some(const struct collection *collection, uint32_t from, uint3
         }
     } else if (collection->entries) {
         write_stored(collection, from, count, out);
-    } else if (collection->names) {
-        for (uint32_t i = from; i < from + count; i++) {
-            gs_map_write_entry(collection->names[i].name, collection->names[i].field, out);
-        }
+    } else if (collection->map) {
+        visit_map(collection, from, count, out);
     } else if (count > 0) {
         write_array(collection->array, from, count, out);
     }
 }
 
-static bool find_name(const struct collection *collection, struct gs_slice name, uint32_t *ret_place) {
-    const struct gs_shown_name key = {.name = name};
-    const struct gs_shown_name *found =
-        collection->total > 0 ? bsearch(&key, collection->names, collection->total, sizeof(key), gs_shown_name_compare)
-                              : NULL;
-    if (found) {
-        *ret_place = (uint32_t)(found - collection->names);
+/* Finds a map's member, matching `text` as a name or else as a JSON string. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
+static int find_name(const struct collection *collection, struct gs_slice text, struct gs_shown_name *ret_found) {
+    struct gs_buffer value = {0};
+    struct gs_shown_name found = find_shown(collection, text);
+    if (!found.field && gs_json_parse((const char *)text.bytes, text.length, 1, &value, NULL) == 0 &&
+        gs_text_read(gs_slice_make(value.bytes, value.length), &text)) {
+        found = find_shown(collection, text);
     }
-    return found != NULL;
+    const int error = value.failed == GS_ENOMEM ? GS_ENOMEM : found.field ? 0 : GS_ENOTFOUND;
+    gs_buffer_close(&value);
+    *ret_found = found;
+    return error;
 }
 
 /* Finds the position of a member, matching `text` as a string or else as a number or literal. */
 static int find_member(const struct collection *collection, struct gs_slice text, uint32_t *ret_place) {
     struct gs_buffer value = {0};
-    if (collection->names) {
-        return find_name(collection, text, ret_place) ? 0 : GS_ENOTFOUND;
+    if (collection->map) {
+        struct gs_shown_name found;
+        const int error = find_name(collection, text, &found);
+        *ret_place = error == 0 ? count_before(collection, found.name) : 0;
+        return error;
     }
     gs_write_str(&value, text.bytes, text.length);
     bool found = value.failed == 0 &&
@@ -205,8 +255,9 @@ static void write_cursor(const struct collection *collection, const char *name, 
     if (collection->entries) {
         collection->entries->mark(collection->store, collection->is_backward ? collection->total - place + 1 : place,
                                   &bytes);
-    } else if (collection->names) {
-        gs_buffer_append(&bytes, collection->names[place - 1].name.bytes, collection->names[place - 1].name.length);
+    } else if (collection->map) { /* the name before the gap */
+        const struct gs_slice last = visit_map(collection, place - 1, 1, NULL);
+        gs_buffer_append(&bytes, last.bytes, last.length);
     }
     if (collection->type == 0 || bytes.length > CURSOR_BYTES_MAX) { /* set elements with a very long common prefix */
         bytes.length = 0;
@@ -254,8 +305,10 @@ static bool seek(const struct collection *collection, int type, struct gs_slice 
     if (collection->entries) {
         return collection->entries->seek(collection->store, key, ret_place);
     }
-    while (*ret_place < collection->total && gs_slice_compare(collection->names[*ret_place].name, key) <= 0) {
-        ++*ret_place;
+    if (collection->map) { /* the least name after the key is the key with a zero byte */
+        uint8_t after[CURSOR_BYTES_MAX] = {0};
+        memcpy(after, key.bytes, key.length);
+        *ret_place = count_before(collection, gs_slice_make(after, key.length + 1));
     }
     return true;
 }
@@ -346,22 +399,8 @@ static int compare_places(const void *a, const void *b) {
     return x < y ? -1 : x > y;
 }
 
-/* Like find_member, this also accepts a name as a JSON string. The field is NULL if the map has no such member. */
-static int find_map_member(const struct gs_dot_map *map, struct gs_slice text, const struct gs_field **ret_field) {
-    struct gs_buffer value = {0};
-    struct gs_slice name;
-    *ret_field = gs_dot_map_shown(map, text);
-    if (!*ret_field && gs_json_parse((const char *)text.bytes, text.length, 1, &value, NULL) == 0 &&
-        gs_text_read(gs_slice_make(value.bytes, value.length), &name)) {
-        *ret_field = gs_dot_map_shown(map, name);
-    }
-    const int error = value.failed == GS_ENOMEM ? GS_ENOMEM : 0;
-    gs_buffer_close(&value);
-    return error;
-}
-
-/* A map is ordered by name, so its members need no positions, each of which would take a scan. */
-static int write_map_members(const struct gs_dot_map *map, const struct gs_entries_wanted *wanted,
+/* A map is ordered by name, so its members need no positions. */
+static int write_map_members(const struct collection *collection, const struct gs_entries_wanted *wanted,
                              struct gs_arena *arena, struct gs_buffer *out) {
     struct gs_shown_name *found = gs_arena_alloc(arena, (wanted->member_count + 1) * sizeof(*found));
     uint32_t count = 0;
@@ -369,17 +408,15 @@ static int write_map_members(const struct gs_dot_map *map, const struct gs_entri
         return GS_ENOMEM;
     }
     for (uint32_t i = 0; i < wanted->member_count; i++) {
-        const struct gs_field *field = NULL;
-        if (find_map_member(map, wanted->members[i], &field) != 0) {
-            return GS_ENOMEM;
+        const int error = find_name(collection, wanted->members[i], &found[count]);
+        if (error == GS_ENOMEM) {
+            return error;
         }
-        if (field) {
-            found[count++] = (struct gs_shown_name){.name = gs_field_name(field), .field = field};
-        }
+        count += error == 0;
     }
     qsort(found, count, sizeof(*found), gs_shown_name_compare);
     for (uint32_t i = 0; i < count; i++) {
-        if (i == 0 || found[i].field != found[i - 1].field) {
+        if (i == 0 || gs_shown_name_compare(&found[i], &found[i - 1]) != 0) {
             gs_map_write_entry(found[i].name, found[i].field, out);
         }
     }
@@ -388,8 +425,8 @@ static int write_map_members(const struct gs_dot_map *map, const struct gs_entri
 
 static int write_members(const struct collection *collection, const struct gs_entries_wanted *wanted, struct range all,
                          struct gs_arena *arena, struct gs_buffer *out) {
-    if (collection->type == GS_TYPE_MAP && collection->store) {
-        return write_map_members(collection->store->map, wanted, arena, out);
+    if (collection->map) {
+        return write_map_members(collection, wanted, arena, out);
     }
     uint32_t *places = gs_arena_alloc(arena, (wanted->member_count + 1) * sizeof(*places));
     uint32_t count = 0;
@@ -413,7 +450,7 @@ static int write_members(const struct collection *collection, const struct gs_en
 
 /* Returns the reason why the collection does not support this request, or NULL. */
 static const char *rejection_reason(const struct collection *collection, const struct gs_entries_wanted *wanted) {
-    bool has_members = collection->names || (collection->entries && collection->entries->find);
+    bool has_members = collection->map || (collection->entries && collection->entries->find);
     if (wanted->since.bytes && collection->type != GS_TYPE_LOG && (collection->type != 0 || collection->total > 0)) {
         return "is not a log, so \"since\" does not apply";
     }

@@ -54,8 +54,7 @@ static int pick_below(const struct gs_dot_map *map, const struct gs_path *const 
             items[picked++] = field;
         }
     }
-    *ret_map = (struct gs_dot_map){.presence = map->presence,
-                                   .fields.one = {.items = items, .count = picked, .capacity = picked}};
+    *ret_map = (struct gs_dot_map){.presence = map->presence, .fields.one = {.items = items, .count = picked}};
     return 0;
 }
 

@@ -340,7 +340,8 @@ static int emit_unset(struct gs_preparing *preparing, const struct gs_op *op, st
                       uint32_t count) {
     count = op->again ? gs_season_spare(cleared, count, op->again->cleared, op->again->cleared_count) : count;
     struct gs_change change = {.kind = GS_OP_UNSET, .path = op->path, .cleared_count = count, .cleared = cleared};
-    return count > 0 ? gs_preparing_emit(preparing, &change) : 0;
+    const int error = preparing->left == SIZE_MAX ? gs_preparing_state_amounts(preparing, &change) : 0;
+    return error == 0 && count > 0 ? gs_preparing_emit(preparing, &change) : error;
 }
 
 static int resolve_unset(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_place *place) {
@@ -545,7 +546,8 @@ static int resolve_absent(struct gs_preparing *preparing, const struct gs_op *op
     /* What is dead may still have bookkeeping that the change must build on. */
     const struct gs_field *dead =
         place->parent ? gs_dot_map_find(place->parent, place->name, gs_type_of_kind(kind)) : NULL;
-    return gs_preparing_resolve_field(preparing, op, kind, dead);
+    const int result = gs_preparing_carry(preparing, op, dead);
+    return result <= 0 ? result : gs_preparing_resolve_field(preparing, op, kind, dead);
 }
 
 /* Sets or unsets the expiry time or one timer. They share the reserved name, and must not displace each other. */
@@ -656,7 +658,8 @@ static bool expands(const struct gs_dot_map *root, const struct gs_stamp *stamp,
     }
     const struct gs_schema_field *wanted = place.shown ? NULL : gs_schema_find(stamp->schema, &op->path);
     if (op->kind != GS_OP_SET) {
-        return wanted && gs_type_find((int)wanted->type)->needs_create;
+        return place.shown ? gs_preparing_converts(root, stamp, op, &(int64_t){0})
+                           : wanted && gs_type_find((int)wanted->type)->needs_create;
     }
     return wanted || gs_value_kind(op->value) == GS_KIND_MAP ||
            (place.shown && gs_type_set_kind(place.shown->type, false) < 0);
@@ -904,6 +907,7 @@ int gs_aggregate_prepare(const struct gs_aggregate *aggregate, const struct gs_o
     for (uint32_t i = first; i < names && error == 0; i++) {
         preparing.number = i;
         error = preparing.scratch ? remove_null_map(&preparing, &ops[i]) : 0;
+        error = error == 0 && preparing.scratch ? gs_preparing_convert(&preparing, &ops[i]) : error;
         error = error == 0 && is_restricted ? gs_preparing_check_named(&preparing, &ops[i]) : error;
         error = error != 0 ? error : resolve_within_limit(&preparing, &ops[i]);
     }

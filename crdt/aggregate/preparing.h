@@ -109,6 +109,16 @@ int gs_preparing_name_increments(struct gs_preparing *preparing);
 int gs_preparing_check_named(struct gs_preparing *preparing, const struct gs_op *op);
 /* After the last op: gives the changes of those increments the name that the client sent. */
 void gs_preparing_show_name(struct gs_preparing *preparing);
+/* True if the op increments a register of `root` that has a whole number, where the schema declares a counter. */
+bool gs_preparing_converts(const struct gs_dot_map *root, const struct gs_stamp *stamp, const struct gs_op *op,
+                           int64_t *ret_number);
+/* Precedes an op. Replaces such a register of the view by a counter. */
+int gs_preparing_convert(struct gs_preparing *preparing, const struct gs_op *op);
+/* Resolves an increment that creates the counter after the event has removed such a register, so that the register's
+ * number counts once. `dead` is what remains of an earlier counter, or NULL. Returns 1 for any other op. */
+int gs_preparing_carry(struct gs_preparing *preparing, const struct gs_op *op, const struct gs_field *dead);
+/* Precedes the emission of an unset. Records the removed amounts that differ from its marks. 0 or GS_ENOMEM. */
+int gs_preparing_state_amounts(struct gs_preparing *preparing, const struct gs_change *unset);
 /* Resolves an `expire`. GS_EGUARD if there is nothing that could. */
 int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op);
 /* Takes the expiry time out of `root`, which an unset of the whole aggregate has collected, if that unset retains it.

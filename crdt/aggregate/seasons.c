@@ -3,6 +3,7 @@
 
 #include "crdt/aggregate/impl.h"
 #include "crdt/aggregate/preparing.h"
+#include "crdt/delta/path.h"
 #include "crdt/types/board.h"
 
 static uint32_t season_at(const struct gs_dot_map *root, const struct gs_path *path) {
@@ -135,6 +136,34 @@ int gs_season_apply(const struct gs_season *season, struct gs_aggregate *aggrega
         }
     }
     gs_memory_free(&memory, changes, size);
+    return error;
+}
+
+/* A season outlives its board, so the walk includes what is not visible. */
+static int copy_seasons(const struct gs_dot_map *map, const struct gs_path *path, struct gs_op_list *list) {
+    int error = 0;
+    for (const struct gs_field *f = NULL; error == 0 && (f = gs_dot_map_next(map, f));) {
+        const bool has_season = f->type == GS_TYPE_LEADERBOARD && f->store.map->season > 0;
+        struct gs_path below;
+        if (has_season || f->type == GS_TYPE_MAP) {
+            error = gs_path_append(path, gs_field_name(f), list->arena, &below);
+            error = error != 0   ? error
+                    : has_season ? gs_op_list_push_integer(list, GS_OP_RESET, &below, f->store.map->season)
+                                 : copy_seasons(f->store.map, &below, list);
+        }
+        error = error == 0 && has_season ? gs_op_list_push(list, GS_OP_UNSET, &below, (struct gs_slice){0}) : error;
+    }
+    return error;
+}
+
+int gs_aggregate_copy_seasons(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_op **ret_ops,
+                              uint32_t *ret_count) {
+    struct gs_op_list list = {.arena = arena};
+    const int error = copy_seasons(&aggregate->root, &(struct gs_path){0}, &list);
+    if (error == 0) {
+        *ret_ops = list.ops;
+        *ret_count = list.count;
+    }
     return error;
 }
 

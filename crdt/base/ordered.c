@@ -149,6 +149,7 @@ static void tidy_chunks(struct gs_ordered *ordered, struct gs_memory *memory) {
     size_t size = sizeof(*ordered->chunks);
     if (ordered->chunk_count <= 1) {
         struct gs_ordered_chunk one = ordered->chunk_count == 1 ? ordered->chunks[0] : (struct gs_ordered_chunk){0};
+        one.tally = 0;
         gs_memory_free(memory, ordered->chunks, ordered->chunk_capacity * size);
         *ordered = (struct gs_ordered){.one = one};
         return;
@@ -177,6 +178,7 @@ static int split_chunk(struct gs_ordered *ordered, struct gs_memory *memory, uin
     uint32_t moved = chunk->count - keep;
     memcpy(items, chunk->items + keep, moved * sizeof(void *));
     chunk->count = keep;
+    chunk->tally = 0;
     memmove(chunk + 2, chunk + 1, (ordered->chunk_count - c - 1) * sizeof(*chunk));
     chunk[1] = (struct gs_ordered_chunk){.items = items, .count = moved, .capacity = GS_ORDERED_CHUNK};
     ordered->chunk_count++;
@@ -197,13 +199,17 @@ static int insert_at(struct gs_ordered *ordered, struct gs_memory *memory, uint3
             index -= keep;
         }
         chunk = chunk_at(ordered, c);
-    } else if (gs_array_grow(memory, &chunk->items, chunk->count, &chunk->capacity, FIRST_CAPACITY, sizeof(void *)) !=
-               0) {
-        return GS_ENOMEM;
+    } else {
+        uint32_t capacity = chunk->capacity;
+        if (gs_array_grow(memory, &chunk->items, chunk->count, &capacity, FIRST_CAPACITY, sizeof(void *)) != 0) {
+            return GS_ENOMEM;
+        }
+        chunk->capacity = (uint16_t)capacity;
     }
     memmove(chunk->items + index + 1, chunk->items + index, (chunk->count - index) * sizeof(void *));
     chunk->items[index] = item;
     chunk->count++;
+    chunk->tally = 0;
     return 0;
 }
 
@@ -238,6 +244,7 @@ static bool merge_chunks(struct gs_ordered *ordered, struct gs_memory *memory, u
     }
     memcpy(left->items + left->count, right->items, right->count * sizeof(void *));
     left->count += right->count;
+    left->tally = 0;
     drop_chunk(ordered, memory, c + 1);
     return true;
 }
@@ -247,7 +254,7 @@ static void shrink_single(struct gs_ordered *ordered, struct gs_memory *memory) 
     if (one->count == 0) {
         gs_ordered_close(ordered, memory);
     } else if (one->capacity > FIRST_CAPACITY && one->count <= one->capacity / 4) {
-        uint32_t capacity = one->capacity / 2;
+        uint16_t capacity = one->capacity / 2;
         void **items = gs_memory_resize(memory, one->items, one->capacity * sizeof(void *), capacity * sizeof(void *));
         if (items) {
             one->items = items;
@@ -266,6 +273,7 @@ void *gs_ordered_remove(struct gs_ordered *ordered, struct gs_memory *memory, gs
     }
     void *item = chunk->items[index];
     chunk->count--;
+    chunk->tally = 0;
     memmove(chunk->items + index, chunk->items + index + 1, (chunk->count - index) * sizeof(void *));
     if (!ordered->chunks) {
         shrink_single(ordered, memory);

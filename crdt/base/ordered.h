@@ -14,7 +14,8 @@ enum { GS_ORDERED_CHUNK = 128 };
 struct gs_ordered_chunk {
     void **items;
     uint32_t count;
-    uint32_t capacity;
+    uint16_t capacity;
+    uint16_t tally; /* a cache for the collection's owner; any change of `items` sets it to 0 */
 };
 
 /* Zero-initialise for the empty collection. */

@@ -1,6 +1,7 @@
 #include "crdt/delta/path.h"
 #include "crdt/types/purge.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/attempts.h>
 #include <globalstate/purge.h>
 #include <globalstate/timers.h>
@@ -33,15 +34,20 @@ bool gs_change_is_runner_up(const struct gs_change *change, const struct gs_delt
 bool gs_delta_has_attempts(const struct gs_delta *delta) {
     bool any = false;
     for (uint32_t i = 0; i < delta->attempt_count && !any; i++) {
-        any = !gs_change_is_purge(&delta->attempts[i]) && !gs_path_is_timer(&delta->attempts[i].path);
+        const struct gs_change *attempt = &delta->attempts[i];
+        any = !gs_change_is_purge(attempt) && !gs_path_is_timer(&attempt->path) && !gs_attempt_is_amount(attempt);
     }
     return any;
 }
 
 void gs_attempts_write_json(const struct gs_delta *delta, struct gs_buffer *out) {
-    uint32_t count = delta->attempt_count;
-    while (count > 0 && gs_change_is_purge(&delta->attempts[count - 1])) {
+    struct gs_arena arena = {0};
+    struct gs_delta shown = *delta;
+    out->failed = gs_delta_omit_amounts(&shown, &arena) != 0 ? GS_ENOMEM : out->failed;
+    uint32_t count = shown.attempt_count;
+    while (count > 0 && gs_change_is_purge(&shown.attempts[count - 1])) {
         count--;
     }
-    gs_delta_write_json(&(struct gs_delta){.changes = delta->attempts, .count = count}, out);
+    gs_delta_write_json(&(struct gs_delta){.changes = shown.attempts, .count = count}, out);
+    gs_arena_close(&arena);
 }

@@ -4,6 +4,7 @@
 #include "crdt/types/once.h"
 #include "crdt/types/purge.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/json.h>
 
 /* The least bytes that an element of each array takes. */
@@ -445,8 +446,8 @@ static const struct gs_change *read_attempts(struct decoding *decoding, uint32_t
         decoding->owed = (size_t)(count - i - 1) * CHANGE_BYTES_MIN;
         read_change(decoding, attempt);
         if (!gs_change_is_purge(attempt) &&
-            (!gs_op_may_be_attempt((int)attempt->kind) || attempt->dot_count > 0 || attempt->mark_count > 0 ||
-             attempt->cleared_count > 0 || (i > 0 && gs_change_is_purge(attempt - 1)))) {
+            (!(gs_op_may_be_attempt((int)attempt->kind) || gs_attempt_is_amount(attempt)) || attempt->dot_count > 0 ||
+             attempt->mark_count > 0 || attempt->cleared_count > 0 || (i > 0 && gs_change_is_purge(attempt - 1)))) {
             gs_reader_fail(reader, GS_EFORMAT);
         }
     }

@@ -4,6 +4,7 @@
 #include "crdt/types/once.h"
 #include "crdt/types/purge.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/rebase.h>
 
 #include <stdlib.h>
@@ -206,7 +207,8 @@ bool gs_rebase_can_move(const struct gs_rebase *rebase, const struct gs_delta *d
         can = can_move(rebase, &delta->changes[i]);
     }
     for (uint32_t i = 0; can && i < delta->attempt_count; i++) { /* it might have had an effect */
-        can = gs_change_is_purge(&delta->attempts[i]) || find_omitted(rebase, &delta->attempts[i]) == 0;
+        const struct gs_change *attempt = &delta->attempts[i];
+        can = gs_change_is_purge(attempt) || gs_attempt_is_amount(attempt) || find_omitted(rebase, attempt) == 0;
     }
     return can;
 }

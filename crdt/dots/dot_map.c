@@ -256,6 +256,9 @@ struct gs_field *gs_dot_map_next_shown(const struct gs_dot_map *map, const struc
 
 uint32_t gs_dot_map_count_shown(struct gs_dot_map *map) {
     if (map->shown_count == 0) {
+        for (uint32_t c = 0; c < map->fields.chunk_count; c++) {
+            map->fields.chunks[c].tally = 0; /* packed/places.h */
+        }
         map->shown_count = gs_type_map.entries->count(&(union gs_store){.map = map});
     }
     return map->shown_count;

@@ -15,6 +15,17 @@ static uint32_t count_name(const struct gs_dot_map *map, struct gs_slice name) {
     return map->shown_count > 0 && gs_dot_map_shown(map, name);
 }
 
+/* Updates the cached count after a change of the name, and discards those of its chunks (packed/places.h). */
+static void recount_name(struct gs_dot_map *map, struct gs_slice name, uint32_t counted) {
+    if (map->shown_count > 0 && map->fields.chunks) {
+        const uint32_t last = gs_dot_map_seek(map, name, GS_TYPE_COUNT).chunk;
+        for (uint32_t c = gs_dot_map_seek(map, name, 0).chunk; c <= last; c++) {
+            map->fields.chunks[c].tally = 0;
+        }
+    }
+    map->shown_count += count_name(map, name) - counted;
+}
+
 /* Clears one field. Cancelled marks must stay even if the increments have not arrived: they make the field. */
 static int clear_field(struct gs_dot_map *map, struct gs_slice name, const struct gs_cleared *cleared,
                        struct gs_memory *memory) {
@@ -26,7 +37,7 @@ static int clear_field(struct gs_dot_map *map, struct gs_slice name, const struc
     }
     int error = gs_field_clear(field, cleared, memory);
     gs_dot_map_prune(map, memory, field);
-    map->shown_count += count_name(map, name) - counted;
+    recount_name(map, name, counted);
     return error;
 }
 
@@ -95,7 +106,7 @@ static int apply_below(struct gs_dot_map *map, const struct gs_applying *applyin
     int error = type == GS_TYPE_MAP ? apply_below(field->store.map, applying, level + 1, create)
                                     : gs_field_apply(field, applying);
     gs_dot_map_prune(map, applying->memory, field);
-    map->shown_count += count_name(map, name) - counted;
+    recount_name(map, name, counted);
     return error;
 }
 

@@ -199,11 +199,13 @@ static int push_insert(const struct diffing *diffing, uint32_t from, uint32_t to
     return error;
 }
 
+/* Two bytes count as at least one node, so that an insert also fits into an event. */
 static uint32_t count_nodes(struct gs_slice value) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     gs_skip_value(&reader);
-    return GS_VALUE_NODES_MAX - reader.nodes_left;
+    const uint32_t nodes = GS_VALUE_NODES_MAX - reader.nodes_left;
+    return nodes > value.length / 2 ? nodes : (uint32_t)(value.length / 2);
 }
 
 /* As few inserts as there can be whose arrays are values that others can read. */

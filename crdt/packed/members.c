@@ -26,31 +26,6 @@ void gs_map_members_seek(struct gs_map_members *members, struct gs_slice name) {
     members->next_slot = members->map->pages ? gs_pages_seek(members->map->pages, name) : (struct gs_slot){0};
 }
 
-uint32_t gs_map_members_skip_pages(struct gs_map_members *members, uint32_t limit, const struct gs_slice *name) {
-    const struct gs_pages *pages = members->map->pages;
-    uint32_t passed = 0;
-    for (uint32_t next = 1; pages && next < pages->count; next++) {
-        const struct gs_page *page = pages->list[next - 1];
-        const struct gs_slice end = gs_page_name(pages->list[next], 0);
-        if (name && gs_slice_compare(end, *name) > 0) {
-            break;
-        }
-        struct gs_map_members ahead = *members;
-        uint32_t count = passed + page->count - (uint32_t)__builtin_popcount(page->vacant);
-        while (count <= limit && ahead.next_field && gs_slice_compare(gs_field_name(ahead.next_field), end) < 0) {
-            advance_field(&ahead);
-            count++;
-        }
-        if (count > limit) {
-            break;
-        }
-        members->next_field = ahead.next_field;
-        members->next_slot.page = next;
-        passed = count;
-    }
-    return passed;
-}
-
 /* Moves `*slot` to the next slot that has a field, and returns its page; NULL at the end. */
 static const struct gs_page *skip_vacant(const struct gs_pages *pages, struct gs_slot *slot) {
     for (; pages && slot->page < pages->count; *slot = (struct gs_slot){.page = slot->page + 1}) {

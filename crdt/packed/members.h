@@ -22,9 +22,6 @@ struct gs_map_members {
 struct gs_map_members gs_map_members_begin(const struct gs_dot_map *map, bool is_root);
 /* Advances a new iterator past the members before `name`, by binary search. It then has no current member. */
 void gs_map_members_seek(struct gs_map_members *members, struct gs_slice name);
-/* Advances a new iterator past whole pages, but past at most `limit` members, and only past those before `name` unless
- * that is NULL. Returns the number of members that it passed. The iterator then has no current member. */
-uint32_t gs_map_members_skip_pages(struct gs_map_members *members, uint32_t limit, const struct gs_slice *name);
 /* Advances to the map's next member. Returns false at the end. */
 bool gs_map_members_next(struct gs_map_members *members);
 /* Returns the current member's field, and first decodes it if it is packed (stored as bytes). If decoding fails,

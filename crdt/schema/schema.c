@@ -1,6 +1,7 @@
 #include "crdt/dots/root.h"
 #include "crdt/types/once.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/schema.h>
 #include <globalstate/traits.h>
 
@@ -68,7 +69,7 @@ int64_t gs_change_gain(const struct gs_change *change) {
     if (change->kind == GS_OP_INCREMENT || change->kind == GS_OP_INCREMENT_BC || change->kind == GS_OP_GRANT) {
         gain = change->by;
     } else if ((change->kind == GS_OP_INCREMENT_ONCE || change->kind == GS_OP_GRANT_ONCE) && change->once) {
-        gain = gs_once_effect(change->once);
+        gain = gs_change_is_conversion(change) ? 0 : gs_once_effect(change->once);
     }
     return gain <= 0 ? 0 : gain > INT64_MAX ? INT64_MAX : (int64_t)gain;
 }

@@ -94,8 +94,8 @@ void gs_rerun_emit(struct gs_rerun *run, const gs_origin *origin, const struct g
 
 /* rerun.c: runs the event in `run->state`, and applies it to `real`. */
 void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real);
-/* The same for only its changes of timers. */
-void gs_rerun_timers(struct gs_rerun *run, struct gs_aggregate *real);
+/* The same for what remains of an omitted event: its conversions, and its changes of timers if it keeps them. */
+void gs_rerun_omitted(struct gs_rerun *run, struct gs_aggregate *real);
 /* True if the change creates its field where that is absent. */
 bool gs_rerun_creates_field(const struct gs_rerun *run, const struct gs_change *change);
 

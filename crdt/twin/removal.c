@@ -156,6 +156,8 @@ static void restrict_node(struct gs_rerun *run, const struct gs_path *path, stru
         (recorded->once == NULL || gs_once_effect(full->once) != gs_once_effect(recorded->once))) {
         gs_twin_doubt(run->twin, path, "older_base");
         node->once = recorded->once;
+    } else if (run->spares && node->once != NULL && full->once == NULL && recorded->once == NULL) {
+        gs_twin_doubt(run->twin, path, "older_base"); /* the base may have preceded these restored increments */
     }
     for (uint32_t i = 0; i < node->child_count; i++) {
         struct gs_cleared *child = (struct gs_cleared *)&node->children[i];

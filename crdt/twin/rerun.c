@@ -7,6 +7,7 @@
 #include "crdt/types/purge.h"
 #include "crdt/types/release.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/attempts.h>
 #include <globalstate/once.h>
 #include <globalstate/timers.h>
@@ -229,8 +230,9 @@ static void rerun_attempts(struct gs_rerun *run, uint32_t *next, const struct gs
         end++;
     }
     for (uint32_t i = *next; i + (change != NULL && gs_change_is_runner_up(change, delta)) < end; i++) {
-        if (!gs_change_is_purge(&delta->attempts[i]) && may_differ(run, &delta->attempts[i])) {
-            rerun_change(run, &delta->attempts[i], true);
+        const struct gs_change *attempt = &delta->attempts[i];
+        if (!gs_change_is_purge(attempt) && !gs_attempt_is_amount(attempt) && may_differ(run, attempt)) {
+            rerun_change(run, attempt, true);
         }
     }
     *next = end;
@@ -277,12 +279,22 @@ void gs_rerun_event(struct gs_rerun *run, struct gs_aggregate *real) {
     run->depends |= is_repeated;
 }
 
-void gs_rerun_timers(struct gs_rerun *run, struct gs_aggregate *real) {
+/* Later increments need the counter. If the twin lacks the register, no number was there to convert. */
+static void keep_conversion(struct gs_rerun *run, const struct gs_change *change) {
+    if (is_alive(gs_dot_map_field_at(&run->state->root, &change->path, GS_TYPE_REGISTER))) {
+        gs_rerun_remove(run, &change->path, GS_TYPE_REGISTER, NULL);
+        gs_rerun_emit(run, NULL, change);
+    }
+}
+
+void gs_rerun_omitted(struct gs_rerun *run, struct gs_aggregate *real) {
     const struct gs_delta *delta = run->entry->delta;
     for (const struct gs_change *change = delta->changes; change < delta->changes + delta->count; change++) {
-        if (gs_path_is_timer(&change->path)) {
+        if (gs_change_is_conversion(change)) {
+            keep_conversion(run, change);
+        } else if (run->event->keeps_timers && gs_path_is_timer(&change->path)) {
             rerun_change(run, change, false);
-        } else if (change->kind == GS_OP_UNSET && change->path.depth == 0) {
+        } else if (run->event->keeps_timers && change->kind == GS_OP_UNSET && change->path.depth == 0) {
             gs_rerun_remove(run, &gs_expiry_path, GS_TYPE_MAP, NULL);
         }
         gs_twin_apply(run->twin, real, delta, &delta->origin, change);

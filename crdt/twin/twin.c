@@ -3,6 +3,8 @@
 #include "crdt/twin/impl.h"
 #include "crdt/types/purge.h"
 
+#include <globalstate/amounts.h>
+
 static struct gs_memory *const libc = NULL;
 
 struct gs_twin *gs_twin_new(struct gs_aggregate *base, gs_twin_schema_fn find_schema, void *context) {
@@ -260,7 +262,10 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
     for (uint32_t i = 0; !event->is_omitted && !is_affected && i < delta->count; i++) {
         add_step(twin, entry, (struct gs_twin_step){.origin = delta->origin, .change = &delta->changes[i]});
     }
-    const bool runs = event->is_omitted ? event->keeps_timers : is_affected;
+    bool runs = event->is_omitted ? event->keeps_timers : is_affected;
+    for (uint32_t i = 0; event->is_omitted && !event->is_rollback && i < delta->count; i++) {
+        runs = runs || gs_change_is_conversion(&delta->changes[i]);
+    }
     twin->has_rerun |= runs && !event->is_omitted;
     const bool restores = event->is_omitted && event->is_rollback;
     if (!(runs || restores) || !catch_up(twin, writer, event, runs ? twin->count - 1 : twin->count)) {
@@ -273,7 +278,7 @@ int gs_twin_add(struct gs_twin *twin, const struct gs_twin_event *event) {
                            .real = &writer->real->root,
                            .spare_index = FIRST_SPARE_INDEX};
     if (runs) {
-        (event->is_omitted ? gs_rerun_timers : gs_rerun_event)(&run, writer->real);
+        (event->is_omitted ? gs_rerun_omitted : gs_rerun_event)(&run, writer->real);
         purge_members(twin, writer->real, delta);
         purge_members(twin, writer->twin, delta);
         writer->applied[writer - twin->writers]++;

@@ -4,7 +4,7 @@
  * shown. Store: struct gs_dot_map. */
 #include "crdt/aggregate/impl.h"
 #include "crdt/dots/root.h"
-#include "crdt/packed/members.h"
+#include "crdt/packed/pages.h"
 #include "crdt/types/type.h"
 
 #include <globalstate/json.h>
@@ -44,20 +44,6 @@ static uint32_t count_entries(const union gs_store *store) {
     return count;
 }
 
-static bool find_entry(const union gs_store *store, struct gs_slice value, uint32_t *ret_place) {
-    struct gs_slice name;
-    if (!gs_text_read(value, &name) || !gs_dot_map_shown(store->map, name)) {
-        return false;
-    }
-    struct gs_map_members members = gs_map_members_begin(store->map, false);
-    uint32_t place = gs_map_members_skip_pages(&members, UINT32_MAX, &name);
-    while (gs_map_members_next(&members) && gs_slice_compare(members.name, name) != 0) {
-        place++;
-    }
-    *ret_place = place;
-    return true;
-}
-
 void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "key", name);
@@ -66,42 +52,8 @@ void gs_map_write_entry(struct gs_slice name, const struct gs_field *field, stru
     gs_json_end_object(out);
 }
 
-static void write_entries(const union gs_store *store, uint32_t from, uint32_t count, struct gs_buffer *out) {
-    struct gs_map_members members = gs_map_members_begin(store->map, false);
-    const uint32_t skipped = gs_map_members_skip_pages(&members, from, NULL);
-    for (uint32_t i = skipped; i < from + count && gs_map_members_next(&members); i++) {
-        if (i >= from && members.field) {
-            gs_map_write_entry(members.name, members.field, out);
-        } else if (i >= from) {
-            gs_json_object(out, NULL);
-            gs_json_slice(out, "key", members.name);
-            gs_json_raw(out, "value", members.json);
-            gs_json_end_object(out);
-        }
-    }
-}
-
-/* The key is the name before the gap. */
-static void mark(const union gs_store *store, uint32_t place, struct gs_buffer *out) {
-    struct gs_map_members members = gs_map_members_begin(store->map, false);
-    for (uint32_t i = gs_map_members_skip_pages(&members, place - 1, NULL); i < place; i++) {
-        gs_map_members_next(&members);
-    }
-    gs_buffer_append(out, members.name.bytes, members.name.length);
-}
-
-static bool seek(const union gs_store *store, struct gs_slice key, uint32_t *ret_place) {
-    struct gs_map_members members = gs_map_members_begin(store->map, false);
-    uint32_t place = gs_map_members_skip_pages(&members, UINT32_MAX, &key);
-    while (gs_map_members_next(&members) && gs_slice_compare(members.name, key) <= 0) {
-        place++;
-    }
-    *ret_place = place;
-    return true;
-}
-
-static const struct gs_type_entries places = {
-    .count = count_entries, .find = find_entry, .write = write_entries, .mark = mark, .seek = seek};
+/* aggregate/entries.c reads the pages of maps itself, because the root also has aliases and a hidden name. */
+static const struct gs_type_entries places = {.count = count_entries};
 
 static void write_value(const union gs_store *store, struct gs_buffer *out) {
     write_fields(store->map, gs_dot_map_next_shown, out);

@@ -13,6 +13,7 @@ enum marker { MARKER_RELEASES = 0, MARKER_RESERVATIONS = 1, MARKER_BOUNDED = 2 /
 enum { MARKER_CHANGE = 4 }; /* of the name of a whole change */
 
 static struct gs_memory *const libc = NULL;
+const gs_origin gs_once_converted = {{1}};
 
 static gs_origin derive(const gs_origin *series, enum tag tag, uint32_t number) {
     gs_origin id = {{0}};
@@ -218,11 +219,12 @@ static int invert_change_names(const struct gs_names *now, const struct gs_names
     return error;
 }
 
-/* True if the line is the series of a client's name: not a generation, a marker or what an inverse has restored. */
+/* True if the line is the series of a client's name: not a generation, a marker or a reserved series. */
 static bool is_named(const struct gs_line *line) {
     const gs_origin generation = derive(&line->id, TAG_GENERATION, 0);
     bool is_generation = memcmp(line->id.bytes, generation.bytes, NUMBER_AT + 1) == 0;
-    return line->series && !is_generation && !is_any_marker(line) && !gs_origin_equal(&line->id, &gs_once_restored);
+    return line->series && !is_generation && !is_any_marker(line) && !gs_origin_equal(&line->id, &gs_once_restored) &&
+           !gs_origin_equal(&line->id, &gs_once_converted);
 }
 
 static gs_origin prefix_of(const gs_origin *id) {

@@ -23,6 +23,9 @@
 
 struct gs_dot_map;
 
+/* The reserved series under which a counter has the numbers of the registers that it replaced. No name has this id. */
+extern const gs_origin gs_once_converted;
+
 /* The state of the `once` names of one counter or bounded counter. `uses` holds the grants, and `markers` records the
  * names that were made used or unused without a grant, as by a rollback. Both pointers are borrowed and may be NULL. */
 struct gs_names {

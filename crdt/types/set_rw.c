@@ -259,6 +259,10 @@ static void retain(union gs_store *store, struct gs_memory *memory, const struct
     }
 }
 
+const struct gs_ordered *gs_set_rw_adds(const union gs_store *store) {
+    return &read_store(store)->adds;
+}
+
 static uint32_t count_entries(const union gs_store *store) {
     return gs_elements_count(&read_store(store)->adds, &read_store(store)->removes);
 }

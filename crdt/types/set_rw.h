@@ -13,6 +13,8 @@ size_t gs_set_rw_tombstone_bytes(const union gs_store *store);
 
 /* True if the set has an add or a remove of the value. */
 bool gs_set_rw_mentions(const union gs_store *store, struct gs_slice value);
+/* The elements that have an add (elements.h), including those that a remove hides. */
+const struct gs_ordered *gs_set_rw_adds(const union gs_store *store);
 /* True if the set has enough removes to purge some. */
 bool gs_set_rw_is_crowded(const union gs_store *store);
 /* Sets the `dots` of a purge, in `arena`: the packed removes, except the newest of each origin. 0 or GS_ENOMEM. */

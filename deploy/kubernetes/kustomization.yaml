@@ -1,4 +1,4 @@
-# One region: an active process and a standby behind the proxy; see docs/containers.md.
+# One region: an active process and a standby behind the proxy; see docs/operations/containers.md.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -4,6 +4,7 @@
 # It replaces the standby first, and stops the active process only while an updated standby is ready.
 # Exits with 0 when all pods are up to date and ready, and with 1 after SECONDS without progress (default: 1000).
 # It is safe to interrupt the script, or to run it twice at once. Options such as --namespace are passed to kubectl.
+# It needs permission to get and list StatefulSets and pods, to delete pods, and to create pods/eviction and pods/exec.
 set -euo pipefail
 selector=app.kubernetes.io/name=globalstate
 timeout=1000

@@ -61,7 +61,7 @@ The data directory. It contains the event log unless the node uses PostgreSQL.
 .I /var/backups/globalstate
 The daily backups, after \fBsystemctl enable \-\-now globalstate\-backup.timer\fR.
 .TP
-.I /usr/share/doc/globalstate/operations.md
+.I /usr/share/doc/globalstate/maintenance.md
 Monitoring, backups and other routine tasks.
 .TP
 .I /usr/share/doc/globalstate/runbook.md

@@ -10,7 +10,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PATTERNS = ("README.md", "CHANGELOG.md", "docs/*.md", "docs/*.png", "docs/*.svg", "crdt/SEMANTICS.md", "sql/QUERIES.md",
+PATTERNS = ("README.md", "CHANGELOG.md", "docs/**/*.*", "crdt/SEMANTICS.md", "sql/QUERIES.md",
             "deploy/prometheus/*.yml", "deploy/grafana/globalstate.json", "deploy/haproxy.cfg", "deploy/patroni.yml",
             "deploy/router.sh", "deploy/router.awk", "deploy/router.cfg", "deploy/production.env", "tests/PROMISES.md")
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`]*`|\[(?P<text>[^][]*)\]\((?P<file>[^)#:\s]+)(?P<anchor>#[^)]*)?\)", re.S)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Transfers gold between wallets on different shards, exactly once. docs/shards.md explains the steps."""
+"""Transfers gold between wallets on different shards, exactly once. docs/operations/shards.md explains the steps."""
 import argparse
 import contextlib
 import http.client

@@ -65,11 +65,12 @@ int gs_client_set_token(struct gs_client *client, const char *token);
 /* --- Shards (clients/SPECIFICATION.md, section 10) --- */
 
 enum { GS_CLIENT_SHARDS_MAX = 64 };
-/* In place of a number of shards, makes a client learn the number, if any, and follow splits (section 14). The client
- * of a shard that was split stays valid, and passes its calls to the successors. */
+/* With 0 as its number of shards, a client learns the number from responses, and follows splits (section 14). With
+ * this value, it also asks before its first call. The client of a shard that was split stays valid, and passes its
+ * calls to the successors. */
 enum { GS_CLIENT_SHARDS_AUTO = 0x7fffffff };
 
-/* Like gs_client_new, for a deployment with `shards` shards; 0 means none. `regions` are then the routers' URLs. The
+/* Like gs_client_new, but with a number of shards. With shards, `regions` are the URLs of the routers. The
  * client sends each call to the shard of the aggregate that the call names, and rejects other calls with the code
  * "shard_required". Also returns NULL for more than GS_CLIENT_SHARDS_MAX shards. */
 struct gs_client *gs_client_new_sharded(const struct gs_client_options *options, uint32_t shards);
@@ -79,7 +80,7 @@ struct gs_client *gs_client_new_sharded(const struct gs_client_options *options,
 struct gs_client *gs_client_shard(struct gs_client *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_client_shard_of(const struct gs_client *client, const char *id);
-/* Returns the number of shards, or 1 without shards. With GS_CLIENT_SHARDS_AUTO, it is the number learned so far. */
+/* Returns the number of shards that was given, or learned so far. It is 1 without shards. */
 uint32_t gs_client_shard_count(const struct gs_client *client);
 
 /* A response. The client owns the strings, which are never NULL and are valid until its next call. */
@@ -94,7 +95,8 @@ struct gs_reply {
 
 /* Sends GET /state/TYPE/ID. Returns GS_ENOTFOUND if the aggregate does not exist. */
 int gs_client_get_state(struct gs_client *client, const char *type, const char *id, struct gs_reply *ret_reply);
-/* Sends a PATCH. `patch` is {"ops":[…]}, optionally with `eventType`, `data` and `expectedVersion`. */
+/* Sends a PATCH. `patch` is {"ops":[…]}, optionally with `eventType`, `data` and `expectedVersion`. If it only
+ * scores or appends, a response above 64 KiB has "stateOmitted":true in place of `state` (GS_CLIENT_RETURN_STATE). */
 int gs_client_patch_state(struct gs_client *client, const char *type, const char *id, const char *patch,
                           struct gs_reply *ret_reply);
 /* Sends a PUT, which replaces the whole state. */
@@ -114,6 +116,8 @@ int gs_client_player_id(const char *subject, char ret_id[GS_CLIENT_PLAYER_ID_SIZ
 #define GS_CLIENT_BORROW_HOME "Home: borrow"
 /* An element of `headers`. If a server's write, action or rollback succeeds, its homes stay in the server's region. */
 #define GS_CLIENT_CLAIM_HOME "Home: claim"
+/* An element of `headers`. A score or an append also returns a state above 64 KiB. */
+#define GS_CLIENT_RETURN_STATE "Prefer: return=representation"
 
 /* Describes any request of the HTTP API. All members are borrowed until the call returns. They must not point into the
  * client's previous gs_reply, except that `key` may be that reply's `key`. */
@@ -144,7 +148,7 @@ struct gs_client_action {
  * client with the reply's key. With shards, the call goes to the shard of `player`, or else of the token's player. */
 int gs_client_call_action(struct gs_client *client, const struct gs_client_action *action, struct gs_reply *ret_reply);
 
-/* Calls GET /health. With GS_CLIENT_SHARDS_AUTO, that updates gs_client_shard_count. */
+/* Calls GET /health. Unless the number of shards is fixed, that updates gs_client_shard_count. */
 int gs_client_discover_shards(struct gs_client *client, struct gs_reply *ret_reply);
 
 /* Returns the causal token that covers this client's reads and writes, initially "". Pass it to a client in another

@@ -84,9 +84,9 @@ int gs_async_add_causal_token(struct gs_async *client, const char *token);
 struct gs_async *gs_async_shard(struct gs_async *client, uint32_t shard);
 /* Returns the shard of the aggregates with this id, or 0 without shards. */
 uint32_t gs_async_shard_of(const struct gs_async *client, const char *id);
-/* Returns the number of shards, or 1 without shards. With GS_CLIENT_SHARDS_AUTO, it is the number learned so far. */
+/* Returns the number of shards that was given, or learned so far. It is 1 without shards. */
 uint32_t gs_async_shard_count(const struct gs_async *client);
-/* Starts GET /health, like gs_async_send. With GS_CLIENT_SHARDS_AUTO, that updates gs_async_shard_count. */
+/* Starts GET /health, like gs_async_send. Unless the number of shards is fixed, that updates gs_async_shard_count. */
 int64_t gs_async_discover_shards(struct gs_async *client, gs_done_callback *done, void *context);
 
 /* --- Requests. Bodies are JSON texts; client_patch.h builds those with operations. Concurrent requests have no
@@ -135,7 +135,7 @@ struct gs_update {
     const char *cursor; /* pass it as `since` to resume after this update; "" for a reset */
 };
 
-/* Zero-initialize this structure. The members are those of the `subscribe` message in docs/live.md. */
+/* Zero-initialize this structure. The members are those of the `subscribe` message in docs/guides/live.md. */
 struct gs_watch_options {
     const struct gs_selector *aggregates;
     size_t aggregate_count;

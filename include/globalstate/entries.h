@@ -10,8 +10,8 @@
  * Entries of lists and logs also have an `id`, and those of logs a `time`. Their last entries come with `older`, a
  * cursor in descending order. Every page of a log has a token `since`.
  *
- * For leaderboards, sets, lists and logs, the cost is proportional to the page. For maps, remove-wins sets and arrays
- * in registers, the preceding entries are scanned too, except for the `members` of a map. */
+ * The cost is proportional to the page, except that remove-wins sets and arrays in registers also scan the preceding
+ * entries. A page of a map caches counts in the aggregate, so no other thread may use the aggregate meanwhile. */
 #ifndef GLOBALSTATE_ENTRIES_H
 #define GLOBALSTATE_ENTRIES_H
 

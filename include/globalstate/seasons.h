@@ -25,4 +25,9 @@ bool gs_season_is_over(const struct gs_season *season, const struct gs_aggregate
 int gs_season_apply(const struct gs_season *season, struct gs_aggregate *aggregate, const struct gs_delta *delta,
                     bool *ret_is_later);
 
+/* Returns the operations, in `arena`, that bring the leaderboards of an empty aggregate into the seasons that they have
+ * in `aggregate`. The boards stay absent. The operations borrow names from `aggregate`. Returns 0 or GS_ENOMEM. */
+int gs_aggregate_copy_seasons(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_op **ret_ops,
+                              uint32_t *ret_count);
+
 #endif

@@ -83,7 +83,7 @@ int gs_twin_find_lack(struct gs_twin *twin, struct gs_twin *reference, const str
 typedef int (*gs_twin_place_fn)(void *context, const struct gs_uncertainty *place);
 
 /* Visits, in the order of their paths, the places where a change of a watched event is not fully reversed
- * (docs/rollback.md, "Uncertain results"). `expired` is the real state if its expiry stays in effect but has not
+ * (rollback.md, "Uncertain results"). `expired` is the real state if its expiry stays in effect but has not
  * deleted it yet, and otherwise NULL. Call it before gs_twin_finish. Errors are those of gs_twin_add. */
 int gs_twin_visit_places(struct gs_twin *twin, const struct gs_aggregate *expired, gs_twin_place_fn visit,
                          void *context);

@@ -7,33 +7,27 @@
 
 #include <string.h>
 
-/* NULL stays NULL. False: out of memory. */
-static bool copy_text(struct gs_auth *auth, const char *text, const char **ret_copy) {
+/* NULL stays NULL. */
+static void copy_text(struct gs_auth *auth, const char *text, const char **ret_copy) {
     *ret_copy = text != NULL ? gs_arena_copy(&auth->arena, text, strlen(text) + 1) : NULL;
-    return text == NULL || *ret_copy != NULL;
 }
 
-static int add_key(struct gs_auth *auth, enum gs_jwt_algorithm algorithm, struct gs_slice bytes, struct gs_slice kid) {
+static void add_key(struct gs_auth *auth, enum gs_jwt_algorithm algorithm, struct gs_slice bytes, struct gs_slice kid) {
     struct gs_jwt_key *key = &auth->policy.keys[auth->policy.key_count];
     const void *copy = gs_arena_copy(&auth->arena, bytes.bytes, bytes.length);
     const void *id = gs_arena_copy(&auth->arena, kid.bytes, kid.length);
-    if (copy == NULL || id == NULL) {
-        return GS_ENOMEM;
-    }
     *key = (struct gs_jwt_key){
         .algorithm = algorithm, .bytes = gs_slice_make(copy, bytes.length), .kid = gs_slice_make(id, kid.length)};
     auth->policy.key_count++;
-    return 0;
 }
 
-static int add_names(struct gs_auth *auth, const struct gs_auth_config *config) {
+static void add_names(struct gs_auth *auth, const struct gs_auth_config *config) {
     struct gs_jwt_policy *policy = &auth->policy;
-    bool copied = copy_text(auth, config->issuer, &policy->issuer) &&
-                  copy_text(auth, config->audience, &policy->audience) &&
-                  copy_text(auth, config->provider_issuer, &policy->provider.issuer) &&
-                  copy_text(auth, config->provider_audience, &policy->provider.audience) &&
-                  copy_text(auth, config->scope_prefix, &auth->scope_prefix);
-    return copied ? 0 : GS_ENOMEM;
+    copy_text(auth, config->issuer, &policy->issuer);
+    copy_text(auth, config->audience, &policy->audience);
+    copy_text(auth, config->provider_issuer, &policy->provider.issuer);
+    copy_text(auth, config->provider_audience, &policy->provider.audience);
+    copy_text(auth, config->scope_prefix, &auth->scope_prefix);
 }
 
 static int check_config(const struct gs_auth_config *config, struct gs_problem *problem) {
@@ -69,26 +63,22 @@ int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, stru
         return 0;
     }
     const struct gs_slice none = {0};
-    int error = check_config(config, problem);
-    if (error == 0 && config->secret.length > 0) {
-        error = add_key(auth, GS_JWT_HS256, config->secret, none);
-    }
-    if (error == 0 && config->public_key.length > 0) {
-        error = add_key(auth, GS_JWT_EDDSA, config->public_key, none);
-    }
-    for (uint32_t i = 0; i < config->key_count && error == 0; i++) {
-        error = add_key(auth, config->keys[i].algorithm, config->keys[i].bytes, config->keys[i].kid);
-    }
-    if (error == 0) {
-        error = add_names(auth, config);
-    }
-    if (error == 0) {
-        error = gs_deny_list_copy(&config->denied, &auth->arena, &auth->denied);
-    }
+    const int error = check_config(config, problem);
     if (error != 0) {
-        gs_auth_close(auth);
+        return error;
     }
-    return error;
+    if (config->secret.length > 0) {
+        add_key(auth, GS_JWT_HS256, config->secret, none);
+    }
+    if (config->public_key.length > 0) {
+        add_key(auth, GS_JWT_EDDSA, config->public_key, none);
+    }
+    for (uint32_t i = 0; i < config->key_count; i++) {
+        add_key(auth, config->keys[i].algorithm, config->keys[i].bytes, config->keys[i].kid);
+    }
+    add_names(auth, config);
+    gs_deny_list_copy(&config->denied, &auth->arena, &auth->denied);
+    return 0;
 }
 
 void gs_auth_close(struct gs_auth *auth) {
@@ -113,9 +103,6 @@ static int read_text(struct gs_principal *principal, struct gs_slice value, size
         return GS_ESIGNATURE;
     }
     const void *copy = gs_arena_copy(&principal->arena, text.bytes, text.length);
-    if (copy == NULL) {
-        return GS_ENOMEM;
-    }
     *ret_text = gs_slice_make(copy, text.length);
     return 0;
 }
@@ -142,9 +129,6 @@ static int read_patterns(struct gs_principal *principal, struct gs_slice value, 
     }
     principal->limited = true;
     principal->patterns = gs_arena_alloc(&principal->arena, (count + 1) * sizeof *principal->patterns);
-    if (principal->patterns == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < count; i++) {
         int error = read_text(principal, gs_skip_value(&reader), GS_AGGREGATE_PATTERN_BYTES, &principal->patterns[i]);
         if (error != 0 || !gs_pattern_valid(principal->patterns[i])) {
@@ -172,9 +156,6 @@ static int make_player(struct gs_principal *principal) {
         return GS_ESIGNATURE;
     }
     uint8_t *subject = gs_arena_alloc(&principal->arena, prefix + sub.length);
-    if (subject == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(subject, GS_PLAYER_PREFIX, prefix);
     memcpy(subject + prefix, sub.bytes, sub.length);
     principal->subject = gs_slice_make(subject, prefix + sub.length);
@@ -288,15 +269,14 @@ static int read_unverified(const struct gs_auth *auth, struct gs_slice token, st
         sub = gs_slice_make(token.bytes + prefix, token.length - prefix);
         error = auth->is_development && sub.length > 0 && gs_utf8_valid(sub.bytes, sub.length) ? 0 : GS_ESIGNATURE;
     } else if (auth->is_development) {
-        error = gs_jwt_read_unverified(token, &claims);
+        const bool is_readable = gs_jwt_read_unverified(token, &claims) == 0;
         const struct gs_slice all = gs_slice_make(claims.bytes, claims.length);
-        sub = error == 0 && has_player_scopes(all) ? gs_map_text(all, "sub") : sub;
-        error = error == GS_ENOMEM ? error : 0;
+        sub = is_readable && has_player_scopes(all) ? gs_map_text(all, "sub") : sub;
     }
     if (error == 0 && sub.length > 0) {
         principal->scopes = 0;
         principal->subject = gs_slice_make(gs_arena_copy(&principal->arena, sub.bytes, sub.length), sub.length);
-        error = principal->subject.bytes != NULL ? make_player(principal) : GS_ENOMEM;
+        error = make_player(principal);
     }
     gs_buffer_close(&claims);
     return error;

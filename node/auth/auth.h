@@ -100,8 +100,7 @@ struct gs_auth {
     struct gs_deny_list denied;
 };
 
-/* Zero-initialise first. GS_EINVAL: no key although not off, or one of a wrong size; `problem->detail` says which.
- * GS_ENOMEM. */
+/* Zero-initialise first. GS_EINVAL: no key although not off, or one of a wrong size; `problem->detail` says which. */
 int gs_auth_init(struct gs_auth *auth, const struct gs_auth_config *config, struct gs_problem *problem);
 void gs_auth_close(struct gs_auth *auth);
 

@@ -10,8 +10,7 @@ static const char *const used_names[] = {"aggregates", "aud", "azp",   "client_i
                                          "jti",        "nbf", "roles", "scope",     "scp", "sub"};
 
 static int parse(struct gs_slice json, int depth_max, struct gs_buffer *out) {
-    const int error = gs_json_parse_rounded((const char *)json.bytes, json.length, depth_max, out, NULL);
-    return error != 0 ? error : out->failed;
+    return gs_json_parse_rounded((const char *)json.bytes, json.length, depth_max, out, NULL);
 }
 
 static bool is_used(struct gs_slice name) {
@@ -47,7 +46,7 @@ static size_t find_delimiter(struct gs_slice json, size_t at) {
     return json.length;
 }
 
-/* Appends the member and a comma if the node reads the claim. 0, GS_EJSON or GS_ENOMEM. */
+/* Appends the member and a comma if the node reads the claim. 0 or GS_EJSON. */
 static int copy_member(struct gs_slice name, struct gs_slice value, struct gs_buffer *out) {
     struct gs_buffer parsed = {0};
     int error = parse(name, 1, &parsed);
@@ -60,7 +59,7 @@ static int copy_member(struct gs_slice name, struct gs_slice value, struct gs_bu
         gs_buffer_byte(out, ',');
     }
     gs_buffer_close(&parsed);
-    return error == GS_ENOMEM || error == GS_EJSON ? error : out->failed;
+    return error == GS_EJSON ? error : 0;
 }
 
 /* Copies the text without the unused members. The strict parser then checks the brackets and what surrounds them. */
@@ -86,13 +85,13 @@ static int copy_used_members(struct gs_slice json, struct gs_buffer *out) {
     } while (json.bytes[at] == ',');
     out->length -= out->bytes[out->length - 1] == ',' ? 1 : 0;
     gs_buffer_append(out, json.bytes + at, json.length - at);
-    return out->failed;
+    return 0;
 }
 
 int gs_claims_parse(struct gs_slice json, struct gs_buffer *out) {
     const size_t start = out->length;
     int error = parse(json, DEPTH_MAX, out);
-    if (error == 0 || error == GS_ENOMEM || error == GS_EJSON) {
+    if (error == 0 || error == GS_EJSON) {
         return error;
     }
     struct gs_buffer used = {0};

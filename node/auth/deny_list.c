@@ -68,21 +68,14 @@ static int read_lines(struct gs_slice rest, int64_t now_s, struct gs_denied *ent
     return error;
 }
 
-int gs_deny_list_copy(const struct gs_deny_list *list, struct gs_arena *arena, struct gs_deny_list *ret_list) {
+void gs_deny_list_copy(const struct gs_deny_list *list, struct gs_arena *arena, struct gs_deny_list *ret_list) {
     struct gs_denied *entries = gs_arena_alloc(arena, (list->count + 1) * sizeof *entries);
-    if (entries == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < list->count; i++) {
         const void *id = gs_arena_copy(arena, list->entries[i].id.bytes, list->entries[i].id.length);
-        if (id == NULL) {
-            return GS_ENOMEM;
-        }
         entries[i] = list->entries[i];
         entries[i].id = gs_slice_make(id, list->entries[i].id.length);
     }
     *ret_list = (struct gs_deny_list){.entries = entries, .count = list->count};
-    return 0;
 }
 
 int gs_deny_list_parse(const char *text, size_t length, int64_t now_s, struct gs_arena *arena,
@@ -93,15 +86,12 @@ int gs_deny_list_parse(const char *text, size_t length, int64_t now_s, struct gs
         return error;
     }
     found.entries = calloc(found.count + 1, sizeof *found.entries);
-    if (found.entries == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
     error = read_lines(gs_slice_make(text, length), now_s, found.entries, &found.count, problem);
     if (found.count > 1) {
         qsort(found.entries, found.count, sizeof *found.entries, compare);
     }
-    if (error == 0 && gs_deny_list_copy(&found, arena, ret_list) != 0) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
+    if (error == 0) {
+        gs_deny_list_copy(&found, arena, ret_list);
     }
     free(found.entries);
     return error;

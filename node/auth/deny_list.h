@@ -26,11 +26,11 @@ struct gs_deny_list {
 };
 
 /* Reads a file's text at time `now_s`; the entries and their ids live in `arena`. GS_EINVAL with the line in
- * `problem->detail` (too many, too), GS_ENOMEM. */
+ * `problem->detail` (too many, too). */
 int gs_deny_list_parse(const char *text, size_t length, int64_t now_s, struct gs_arena *arena,
                        struct gs_deny_list *ret_list, struct gs_problem *problem);
-/* A copy in another arena; GS_ENOMEM. */
-int gs_deny_list_copy(const struct gs_deny_list *list, struct gs_arena *arena, struct gs_deny_list *ret_list);
+/* A copy in another arena. */
+void gs_deny_list_copy(const struct gs_deny_list *list, struct gs_arena *arena, struct gs_deny_list *ret_list);
 
 bool gs_deny_list_has(const struct gs_deny_list *list, struct gs_slice id);
 

@@ -148,10 +148,8 @@ int gs_jwks_parse(struct gs_slice text, struct gs_jwks **ret_set, struct gs_prob
     }
     struct gs_jwks *set = calloc(1, sizeof *set);
     struct gs_problem cause = {0};
-    int error = set == NULL ? GS_ENOMEM : gs_text_parse_json(text, DEPTH_MAX, &set->document, &cause);
-    if (error == GS_ENOMEM || set->document.failed != 0) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the key set");
-    } else if (error != 0) {
+    int error = gs_text_parse_json(text, DEPTH_MAX, &set->document, &cause);
+    if (error != 0) {
         error = gs_problem_set(problem, GS_EINVAL, NULL, "the key set is not valid JSON: %s", cause.detail);
     } else {
         error = read_keys(set, problem);

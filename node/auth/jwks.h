@@ -30,8 +30,8 @@ struct gs_jwks {
     const char *skip_reason; /* why the first unusable key was skipped (a static string), or NULL */
 };
 
-/* Parses a JSON Web Key Set, which the caller then owns. Returns 0, or GS_EINVAL, GS_ETOOBIG or GS_ENOMEM with a
- * one-line message in `problem`. */
+/* Parses a JSON Web Key Set, which the caller then owns. Returns 0, or GS_EINVAL or GS_ETOOBIG with a one-line message
+ * in `problem`. */
 int gs_jwks_parse(struct gs_slice text, struct gs_jwks **ret_set, struct gs_problem *problem);
 /* Frees the key set, which may be NULL. */
 void gs_jwks_free(struct gs_jwks *set);

@@ -58,23 +58,20 @@ static int parse_header(struct gs_slice json, struct gs_buffer *out) {
 /* Decodes a part and parses it as one JSON object. */
 static int parse_part(struct gs_slice text, int (*parse)(struct gs_slice, struct gs_buffer *), struct gs_buffer *out) {
     size_t size = text.length; /* more than enough: base64 grows */
-    uint8_t *json = size == 0 ? NULL : gs_memory_alloc(NULL, size);
-    if (json == NULL) {
-        return size == 0 ? GS_ESIGNATURE : GS_ENOMEM;
+    if (size == 0) {
+        return GS_ESIGNATURE;
     }
+    uint8_t *json = gs_memory_alloc(NULL, size);
     size_t length = 0;
     int error = GS_ESIGNATURE;
     if (decode_base64(text, json, size, &length)) {
         error = parse(gs_slice_make(json, length), out);
     }
     gs_memory_free(NULL, json, size);
-    if (error == 0 && out->failed != 0) {
-        error = out->failed;
-    }
     if (error == 0 && gs_value_kind(gs_slice_make(out->bytes, out->length)) != GS_KIND_MAP) {
         error = GS_ESIGNATURE;
     }
-    return error == 0 || error == GS_ENOMEM ? error : GS_ESIGNATURE;
+    return error == 0 ? 0 : GS_ESIGNATURE;
 }
 
 /* Whether `name` is the whole of `list`, or one of its comma-separated items without the spaces around it. */

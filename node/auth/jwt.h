@@ -88,10 +88,10 @@ struct gs_jwt_claims {
 };
 
 /* Appends a token with these claims, signed with the key (`kid` in its header, if the key has one). GS_EINVAL: the key
- * is of a wrong size, there is no subject, or the token would be larger than GS_JWT_TOKEN_MAX; GS_ENOMEM. */
+ * is of a wrong size, there is no subject, or the token would be larger than GS_JWT_TOKEN_MAX. */
 int gs_jwt_mint(const struct gs_jwt_key *key, const struct gs_jwt_claims *claims, struct gs_buffer *ret_token);
 
-/* Appends the token's claims without verifying anything. Returns 0, GS_ESIGNATURE if it is malformed, or GS_ENOMEM. */
+/* Appends the token's claims without verifying anything. Returns 0, or GS_ESIGNATURE if it is malformed. */
 int gs_jwt_read_unverified(struct gs_slice token, struct gs_buffer *ret_claims);
 
 #endif

@@ -36,10 +36,8 @@ static void write_base64(const void *bytes, size_t length, struct gs_buffer *out
     const int variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
     size_t size = sodium_base64_encoded_len(length, variant); /* with the NUL */
     char *text = (char *)gs_buffer_reserve(out, size);
-    if (text != NULL) {
-        sodium_bin2base64(text, size, bytes, length, variant);
-        out->length--;
-    }
+    sodium_bin2base64(text, size, bytes, length, variant);
+    out->length--;
 }
 
 static bool key_is_usable(const struct gs_jwt_key *key) {
@@ -88,14 +86,10 @@ int gs_jwt_mint(const struct gs_jwt_key *key, const struct gs_jwt_claims *claims
     write_base64(header.bytes, header.length, &token);
     gs_buffer_text(&token, ".");
     write_base64(json.bytes, json.length, &token);
-    int error = header.failed != 0 ? header.failed : json.failed != 0 ? json.failed : token.failed;
-    if (error == 0) {
-        sign(key, &token);
-        error = token.failed != 0 ? token.failed : token.length > GS_JWT_TOKEN_MAX ? GS_EINVAL : 0;
-    }
+    sign(key, &token);
+    int error = token.length > GS_JWT_TOKEN_MAX ? GS_EINVAL : 0;
     if (error == 0) {
         gs_buffer_append(ret_token, token.bytes, token.length);
-        error = ret_token->failed;
     }
     gs_buffer_close(&header);
     gs_buffer_close(&json);

@@ -22,9 +22,6 @@ static int decode_key(const struct gs_words *line, struct gs_arena *arena, struc
     const void *copy = error == 0 ? gs_arena_copy(arena, bytes, length) : NULL;
     const void *kid = error == 0 ? gs_arena_copy(arena, line->words[0].bytes, line->words[0].length) : NULL;
     sodium_memzero(bytes, sizeof bytes);
-    if (error == 0 && (copy == NULL || kid == NULL)) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
     key->bytes = gs_slice_make(copy, length);
     key->kid = gs_slice_make(kid, line->words[0].length);
     return error;

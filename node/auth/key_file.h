@@ -12,7 +12,7 @@
 #include "node/auth/jwt.h"
 
 /* Reads a file's text. `ret_keys` has room for GS_JWT_KEYS_MAX; their bytes live in `arena`. GS_EINVAL with the line in
- * `problem->detail` (also for no key at all, two of one id, too many), GS_ENOMEM. */
+ * `problem->detail` (also for no key at all, two of one id, too many). */
 int gs_jwt_keys_parse(const char *text, size_t length, struct gs_arena *arena, struct gs_jwt_key *ret_keys,
                       uint32_t *ret_count, struct gs_problem *problem);
 

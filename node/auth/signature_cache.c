@@ -22,9 +22,7 @@ struct gs_signature_cache {
 
 struct gs_signature_cache *gs_signature_cache_new(const uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE]) {
     struct gs_signature_cache *cache = calloc(1, sizeof *cache);
-    if (cache != NULL) {
-        memcpy(cache->secret, secret, sizeof cache->secret);
-    }
+    memcpy(cache->secret, secret, sizeof cache->secret);
     return cache;
 }
 

@@ -15,8 +15,7 @@ struct gs_signature_digest {
     uint64_t words[2];
 };
 
-/* Creates an empty cache. `secret` is the key of its hash function, and must be random. Returns NULL when out of
- * memory. */
+/* Creates an empty cache. `secret` is the key of its hash function, and must be random. */
 struct gs_signature_cache *gs_signature_cache_new(const uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE]);
 /* Frees the cache, which may be NULL. */
 void gs_signature_cache_free(struct gs_signature_cache *cache);

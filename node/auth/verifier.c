@@ -61,7 +61,7 @@ struct gs_verifier *gs_verifier_new_rs256(struct gs_slice modulus, struct gs_sli
     BIGNUM *e = read_number(exponent);
     OSSL_PARAM_BLD *builder = OSSL_PARAM_BLD_new();
     bool valid = is_odd_within(n, GS_RSA_BITS_MIN, GS_RSA_BITS_MAX) && is_odd_within(e, 2, GS_RSA_EXPONENT_BITS_MAX) &&
-                 builder != NULL && OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_N, n) == 1 &&
+                 OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_N, n) == 1 &&
                  OSSL_PARAM_BLD_push_BN(builder, OSSL_PKEY_PARAM_RSA_E, e) == 1;
     EVP_PKEY *key = valid ? import("RSA", builder) : NULL;
     OSSL_PARAM_BLD_free(builder);
@@ -79,8 +79,7 @@ struct gs_verifier *gs_verifier_new_es256(struct gs_slice x, struct gs_slice y) 
     memcpy(point + 1 + GS_CURVE_BYTES - x.length, x.bytes, x.length);
     memcpy(point + sizeof point - y.length, y.bytes, y.length);
     OSSL_PARAM_BLD *builder = OSSL_PARAM_BLD_new();
-    bool built = builder != NULL &&
-                 OSSL_PARAM_BLD_push_utf8_string(builder, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) == 1 &&
+    bool built = OSSL_PARAM_BLD_push_utf8_string(builder, OSSL_PKEY_PARAM_GROUP_NAME, "P-256", 0) == 1 &&
                  OSSL_PARAM_BLD_push_octet_string(builder, OSSL_PKEY_PARAM_PUB_KEY, point, sizeof point) == 1;
     EVP_PKEY *key = built ? import("EC", builder) : NULL;
     OSSL_PARAM_BLD_free(builder);
@@ -103,13 +102,13 @@ void gs_verifier_free(struct gs_verifier *verifier) {
 }
 
 /* A token has the two numbers of an ECDSA signature side by side, and libcrypto expects DER. Returns the length, or 0
- * when out of memory. */
+ * if libcrypto fails. */
 static size_t encode_ecdsa(const uint8_t pair[PAIR_BYTES], uint8_t ret_der[ECDSA_DER_MAX]) {
     ECDSA_SIG *signature = ECDSA_SIG_new();
     BIGNUM *r = BN_bin2bn(pair, GS_CURVE_BYTES, NULL);
     BIGNUM *s = BN_bin2bn(pair + GS_CURVE_BYTES, GS_CURVE_BYTES, NULL);
     int length = 0;
-    if (signature != NULL && r != NULL && s != NULL && ECDSA_SIG_set0(signature, r, s) == 1) {
+    if (ECDSA_SIG_set0(signature, r, s) == 1) {
         length = i2d_ECDSA_SIG(signature, &ret_der);
     } else {
         BN_free(r);
@@ -129,7 +128,7 @@ int gs_verifier_check(const struct gs_verifier *verifier, struct gs_slice messag
     }
     EVP_MD_CTX *context = EVP_MD_CTX_new();
     int error = GS_ENOMEM;
-    if (context != NULL && signature.length > 0 &&
+    if (signature.length > 0 &&
         EVP_DigestVerifyInit_ex(context, NULL, verifier->digest, NULL, NULL, verifier->key, NULL) == 1) {
         bool valid = EVP_DigestVerify(context, signature.bytes, signature.length, message.bytes, message.length) == 1;
         error = valid ? 0 : GS_ESIGNATURE;

@@ -18,15 +18,15 @@ enum {
 struct gs_verifier;
 
 /* These create a verifier from a copy of a public key. Numbers are big-endian. They return NULL if the key is invalid
- * or outside the GS_RSA_ limits, and when out of memory. */
+ * or outside the GS_RSA_ limits. */
 struct gs_verifier *gs_verifier_new_rs256(struct gs_slice modulus, struct gs_slice exponent);
 struct gs_verifier *gs_verifier_new_es256(struct gs_slice x, struct gs_slice y);
 struct gs_verifier *gs_verifier_new_ed25519(struct gs_slice key);
 /* Frees the verifier, which may be NULL. */
 void gs_verifier_free(struct gs_verifier *verifier);
 
-/* Verifies the signature of `message`. `signature` has the format of RFC 7518. Returns 0, GS_ESIGNATURE or
- * GS_ENOMEM. */
+/* Verifies the signature of `message`. `signature` has the format of RFC 7518. Returns 0, GS_ESIGNATURE, or
+ * GS_ENOMEM if libcrypto fails. */
 int gs_verifier_check(const struct gs_verifier *verifier, struct gs_slice message, struct gs_slice signature);
 
 /* Reads a PEM block "PUBLIC KEY". Returns false unless it contains an Ed25519 key. */

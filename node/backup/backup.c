@@ -231,7 +231,7 @@ int gs_backup_check(const char *path, gs_key_file_check check_keys, struct gs_ba
 
 static int restore_dump(const char *path, const struct gs_backup *backup, struct gs_destination *destination,
                         struct gs_problem *problem) {
-    int error = gs_destination_load(destination, path, problem);
+    int error = gs_destination_fill(destination, path, problem);
     error = error != 0 ? error : gs_backup_rewind(destination, path, backup, problem);
     return error != 0 ? error : gs_destination_finish(destination, path, backup, problem);
 }

@@ -138,7 +138,7 @@ static int rewind_copy(const struct conversion *conversion, const char *url, con
     gs_store_remove_files(url); /* of an interrupted restore */
     struct gs_destination destination = gs_destination_make(&copy, conversion->options);
     int error =
-        conversion->options->has_at ? gs_destination_load(&destination, conversion->path, conversion->problem) : 0;
+        conversion->options->has_at ? gs_destination_fill(&destination, conversion->path, conversion->problem) : 0;
     error = error != 0 ? error : gs_backup_rewind(&destination, conversion->path, backup, conversion->problem);
     if (error == 0 && destination.store != NULL) {
         error = destination.engine->restore->finish(destination.store, conversion->problem);
@@ -165,7 +165,7 @@ int gs_backup_convert(const char *path, const struct gs_backup *backup, struct g
                    options->has_at ? "rewound.part" : source->dump_file);
     (void)snprintf(conversion.old_store, URL_MAX, GS_STORE_DEFAULT_PREFIX "%s" GS_STORE_DEFAULT_FILE, to->data_dir);
     int error = lock_old_store(&conversion);
-    error = error != 0 ? error : gs_destination_load(destination, NULL, problem);
+    error = error != 0 ? error : gs_destination_fill(destination, NULL, problem);
     conversion.store = destination->store;
     if (error == 0) {
         error = rewind_copy(&conversion, copy, backup);

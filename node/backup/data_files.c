@@ -143,7 +143,7 @@ int gs_data_files_copy_keys(const struct gs_backup_location *from, const char *f
     struct gs_buffer names = {0};
     int error = begin_transfer(&transfer, from->data_dir, folder, KEYS);
     error = error != 0 ? error : visit_keys(transfer.from, copy_file, &transfer, problem);
-    error = error != 0 ? error : gs_shared_open(from->store, GS_SHARED_OBSERVER, &transfer.shared);
+    gs_shared_open(from->store, GS_SHARED_OBSERVER, &transfer.shared);
     struct gs_shared *shared = transfer.shared;
     error = error != 0 || shared == NULL ? error : shared->methods->read_state(shared, &state, problem);
     error = error != 0 || !state.has_files ? error : shared->methods->list_files(shared, &names, problem);
@@ -213,9 +213,9 @@ static int upload(void *context, const char *name) {
 static int restore_keys(const char *path, const struct gs_backup_location *to, struct gs_problem *problem) {
     struct transfer transfer = {.problem = problem};
     int error = begin_transfer(&transfer, path, to->data_dir, KEYS);
-    error = error != 0 ? error : gs_shared_open(to->store, GS_SHARED_WRITER, &transfer.shared);
+    gs_shared_open(to->store, GS_SHARED_WRITER, &transfer.shared);
     struct gs_shared *shared = transfer.shared;
-    error = shared != NULL && to->has_standbys ? shared->methods->begin(shared, problem) : error;
+    error = error == 0 && shared != NULL && to->has_standbys ? shared->methods->begin(shared, problem) : error;
     error = error != 0 ? error : visit_keys(transfer.from, shared != NULL ? upload : copy_file, &transfer, problem);
     gs_shared_close(shared);
     return error;

@@ -1,7 +1,7 @@
 /* Backs up and restores the notes and the files of old idempotency keys, and restores the audit log's file. The table
  * in node/model/note_kinds.c decides about each note. A backup and a data directory use the same folder names.
  *
- * The functions return 0, GS_EIO, GS_ESTORE, GS_ECORRUPT, GS_EINVAL or GS_ENOMEM, and fill in `problem`. */
+ * The functions return 0, GS_EIO, GS_ESTORE, GS_ECORRUPT or GS_EINVAL, and fill in `problem`. */
 #ifndef GS_NODE_BACKUP_DATA_FILES_H
 #define GS_NODE_BACKUP_DATA_FILES_H
 

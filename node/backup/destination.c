@@ -24,7 +24,7 @@ static void close_store(struct gs_destination *destination) {
     }
 }
 
-int gs_destination_load(struct gs_destination *destination, const char *path, struct gs_problem *problem) {
+int gs_destination_fill(struct gs_destination *destination, const char *path, struct gs_problem *problem) {
     const struct gs_store_engine *engine = destination->engine;
     char dump[PATH_MAX];
     close_store(destination);

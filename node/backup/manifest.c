@@ -80,7 +80,7 @@ static int write_hash(void *context, uint64_t number, const uint8_t hash[HASH_SI
     struct writing *writing = context;
     (void)number;
     gs_json_hex(writing->out, NULL, hash, HASH_SIZE);
-    return writing->out->failed;
+    return 0;
 }
 
 static int write_file(struct writing *writing, const char *name) {
@@ -169,10 +169,9 @@ int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_pr
     gs_json_text(&out, "notIncluded", "the region's key, the trust file, the secrets and keys of tokens");
     gs_json_array(&out, "files");
     backup->bytes = 0;
-    int error = writing.block != NULL ? write_files(&writing, "") : GS_ENOMEM;
+    int error = write_files(&writing, "");
     gs_json_end_array(&out);
     gs_json_end_object(&out);
-    error = error != 0 ? error : out.failed;
     error = error != 0 ? error : gs_json_parse((const char *)out.bytes, out.length, DEPTH_MAX, &value, NULL);
     if (error == 0) {
         checksum_of(gs_slice_make(value.bytes, value.length), checksum);
@@ -181,7 +180,7 @@ int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_pr
         gs_json_text(&text, "checksum", checksum);
         gs_json_end_object(&text);
         gs_buffer_byte(&text, '\n');
-        error = text.failed != 0 ? text.failed : store_text(folder, &text, problem);
+        error = store_text(folder, &text, problem);
     }
     free(writing.block);
     gs_buffer_close(&out);
@@ -267,7 +266,7 @@ static int load(const char *folder, struct gs_buffer *ret_value, struct gs_probl
     struct gs_buffer text = {0};
     int file = join(folder, manifest_name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     ssize_t count = file >= 0 ? 1 : -1;
-    while (count > 0 && text.length < MANIFEST_BYTES_MAX && text.failed == 0) {
+    while (count > 0 && text.length < MANIFEST_BYTES_MAX) {
         uint8_t chunk[65536];
         count = read(file, chunk, sizeof chunk);
         gs_buffer_append(&text, chunk, count > 0 ? (size_t)count : 0);
@@ -293,7 +292,7 @@ static int read_manifest(const char *folder, bool checks_files, struct gs_backup
     struct gs_buffer value = {0};
     char checksum[2 * HASH_SIZE + 1], expected[2 * HASH_SIZE + 2], shard[GS_SHARD_TEXT_SIZE];
     int error = load(folder, &value, problem);
-    if (error == GS_EIO || error == GS_ENOMEM) {
+    if (error == GS_EIO) {
         gs_buffer_close(&value);
         return error;
     }
@@ -320,7 +319,6 @@ static int read_manifest(const char *folder, bool checks_files, struct gs_backup
     struct gs_slice files = gs_map_get(manifest, "files");
     struct gs_reader reader;
     gs_reader_init(&reader, files.bytes, files.length);
-    error = error == 0 && block == NULL ? GS_ENOMEM : error;
     for (uint32_t left = gs_read_array(&reader, FILES_MAX); checks_files && error == 0 && left > 0 && reader.error == 0;
          left--) {
         error = check_file(folder, gs_skip_value(&reader), block, ret_backup);

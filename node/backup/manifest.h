@@ -8,10 +8,10 @@
 enum { GS_MANIFEST_BLOCK = 4 * 1024 * 1024 };
 
 /* Writes manifest.json for the files in the folder and its direct subfolders, syncs them to disk, and sets
- * `backup->bytes`. The caller must sync the folder. Errors: GS_EIO, GS_ENOMEM. */
+ * `backup->bytes`. The caller must sync the folder. Errors: GS_EIO. */
 int gs_manifest_write(const char *folder, struct gs_backup *backup, struct gs_problem *problem);
 /* Compares every file with the manifest, and records each mismatch as a finding. Errors: GS_EIO (the manifest or folder
- * is missing), GS_EVERSION (a newer version wrote it), GS_ENOMEM. */
+ * is missing), GS_EVERSION (a newer version wrote it). */
 int gs_manifest_check(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem);
 /* Like gs_manifest_check, but reads only the manifest. */
 int gs_manifest_read(const char *folder, struct gs_backup *ret_backup, struct gs_problem *problem);

@@ -2,7 +2,8 @@
 backup_lib = static_library(
   'gs_backup',
   files('backup.c', 'convert.c', 'data_files.c', 'destination.c', 'files.c', 'log_copy.c', 'manifest.c',
-        'point_in_time.c', 'rewind.c', 'saved_log.c', 'successor.c', 'timeline.c'),
+        'omission.c', 'point_in_time.c', 'rewind.c', 'saved_log.c', 'staging.c', 'states.c', 'successor.c',
+        'timeline.c'),
   include_directories: [public_include, root_include],
   dependencies: [store, history, sodium],
 )

@@ -55,15 +55,14 @@ static int visit_record(void *context, uint64_t position, struct gs_slice bytes)
         gs_buffer_append(&walk->records, bytes.bytes, bytes.length);
         walk->count++;
     }
-    error = gs_vector_set(&walk->kept, &end);
-    return error != 0 ? error : walk->records.failed;
+    return gs_vector_set(&walk->kept, &end);
 }
 
 static int walk_log(struct gs_store *store, struct walk *walk) {
     walk->after = walk->base = store->log_base.position;
     walk->last_ms = gs_hlc_ms(store->log_base.clock);
-    const int error = gs_vector_copy(&walk->kept, &store->log_base.heads);
-    return error != 0 ? error : store->methods->replay(store, visit_record, walk);
+    gs_vector_copy(&walk->kept, &store->log_base.heads);
+    return store->methods->replay(store, visit_record, walk);
 }
 
 int gs_point_in_time_scan(struct gs_store *store, gs_scanned_record_fn visit, void *context,

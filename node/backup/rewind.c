@@ -82,7 +82,7 @@ static int load_base(const struct rewinding *rewinding, const char *path, struct
         (strcmp(older->engine, newer->engine) != 0 || (has_shards && !gs_shard_equal(older->shard, newer->shard)))) {
         error = gs_problem_set(&cause, GS_EINVAL, NULL, "it belongs to another shard or database engine");
     }
-    error = error != 0 ? error : gs_destination_load(rewinding->destination, path, &cause);
+    error = error != 0 ? error : gs_destination_fill(rewinding->destination, path, &cause);
     return error == 0 ? 0
                       : gs_problem_set(rewinding->problem, error, NULL, "cannot use the base backup %s: %s", path,
                                        cause.detail);

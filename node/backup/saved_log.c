@@ -24,8 +24,8 @@ int gs_saved_log_fill(struct gs_saved_log *log, const char *folder, struct gs_st
     if (log->file == NULL || unlink(path) != 0) {
         return GS_EIO;
     }
-    int error = gs_vector_copy(&log->base, &store->log_base.heads);
-    error = error != 0 ? error : gs_point_in_time_scan(store, save_record, log->file, &log->extent);
+    gs_vector_copy(&log->base, &store->log_base.heads);
+    int error = gs_point_in_time_scan(store, save_record, log->file, &log->extent);
     return error == 0 && fflush(log->file) != 0 ? GS_EIO : error;
 }
 
@@ -35,8 +35,7 @@ static int visit_records(struct gs_saved_log *log, gs_scanned_record_fn visit, v
     while (error == 0 && fread(&entry, sizeof entry, 1, log->file) == 1) {
         struct gs_arena arena = {0};
         void *bytes = gs_arena_alloc(&arena, entry.length);
-        error = bytes == NULL ? GS_ENOMEM : 0;
-        error = error == 0 && fread(bytes, entry.length, 1, log->file) != 1 ? GS_EIO : error;
+        error = fread(bytes, entry.length, 1, log->file) != 1 ? GS_EIO : error;
         error = error != 0 ? error : visit(context, gs_slice_make(bytes, entry.length), &entry.end);
         gs_arena_close(&arena);
     }
@@ -54,11 +53,11 @@ static int match_head(void *unmatched, struct gs_slice record, const struct gs_h
 
 int gs_saved_log_continues(struct gs_saved_log *log, const struct gs_vector *heads, bool *ret_continues) {
     struct gs_vector unmatched = {0};
-    int error = gs_vector_copy(&unmatched, heads);
+    gs_vector_copy(&unmatched, heads);
     for (uint32_t i = 0; i < log->base.count; i++) {
         (void)match_head(&unmatched, (struct gs_slice){0}, &log->base.heads[i]);
     }
-    error = error != 0 ? error : visit_records(log, match_head, &unmatched);
+    int error = visit_records(log, match_head, &unmatched);
     if (error == 0) {
         *ret_continues = unmatched.count == 0 && gs_vector_covers(heads, &log->base);
     }
@@ -109,7 +108,6 @@ static int repeat_erasures(const struct applying *applying, const struct gs_reco
     int error = gs_batch_decode(head, &arena, &events);
     error = error != 0 ? error : gs_record_attach(record, events, head->count);
     bool *erased = error == 0 ? gs_arena_alloc(&arena, head->count * sizeof *erased) : NULL;
-    error = error == 0 && erased == NULL ? GS_ENOMEM : error;
     for (uint32_t i = 0; error == 0 && i < head->count; i++) {
         erased[i] = events[i].has_detached && events[i].detached.length == 0;
         any = any || erased[i];
@@ -121,8 +119,8 @@ static int repeat_erasures(const struct applying *applying, const struct gs_reco
 
 static int commit(struct applying *applying) {
     struct gs_buffer *records = &applying->records;
-    int error = records->failed;
-    if (error == 0 && applying->count > 0) {
+    int error = 0;
+    if (applying->count > 0) {
         error = applying->store->methods->append(applying->store, gs_slice_make(records->bytes, records->length),
                                                  applying->count);
     }

@@ -1,5 +1,5 @@
 /* Holds the log of a newer backup in a temporary file, and continues the log of an older backup with it. Memory use is
- * bounded. The functions return 0, GS_EIO, GS_ENOMEM, GS_ECORRUPT or an error of the store. */
+ * bounded. The functions return 0, GS_EIO, GS_ECORRUPT or an error of the store. */
 #ifndef GS_NODE_BACKUP_SAVED_LOG_H
 #define GS_NODE_BACKUP_SAVED_LOG_H
 

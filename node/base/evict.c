@@ -50,9 +50,6 @@ static void note_leaving(struct gs_evict *recent, uint64_t hash) {
     }
     if (wanted > recent->left_size) { /* This discards the ghost entries, but happens only when the cache doubles. */
         uint64_t *left = calloc(wanted, sizeof *left);
-        if (left == NULL) {
-            return;
-        }
         free(recent->left);
         recent->left = left;
         recent->left_size = wanted;

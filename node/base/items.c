@@ -40,7 +40,7 @@ static void write_member(struct gs_slice name, struct gs_slice value, struct gs_
 }
 
 void gs_items_set(struct gs_buffer *map, struct gs_slice name, struct gs_slice value) {
-    struct gs_buffer out = {.failed = map->failed};
+    struct gs_buffer out = {0};
     struct gs_items each = gs_items_of(gs_contents_of(map));
     const bool exists = gs_items_find(gs_contents_of(map), name).length > 0;
     gs_write_map(&out, each.left - (exists ? 1 : 0) + (value.length > 0 ? 1 : 0));

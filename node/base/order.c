@@ -1,7 +1,5 @@
 #include "node/base/order.h"
 
-#include <globalstate/error.h>
-
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,14 +56,9 @@ static struct gs_order_place place_after(const struct gs_order *order, struct gs
 
 /* Makes room for a new, empty block at `at`. */
 static struct gs_order_block *new_block(struct gs_order *order, uint32_t at) {
-    if (gs_array_grow(NULL, &order->blocks, order->block_count, &order->block_capacity, 16,
-                      sizeof(struct gs_order_block *)) != 0) {
-        return NULL;
-    }
+    gs_array_grow(NULL, &order->blocks, order->block_count, &order->block_capacity, 16,
+                  sizeof(struct gs_order_block *));
     struct gs_order_block *block = malloc(sizeof *block);
-    if (block == NULL) {
-        return NULL;
-    }
     block->count = 0;
     memmove(&order->blocks[at + 1], &order->blocks[at], (order->block_count - at) * sizeof(struct gs_order_block *));
     order->blocks[at] = block;
@@ -75,14 +68,11 @@ static struct gs_order_block *new_block(struct gs_order *order, uint32_t at) {
 
 /* Moves half of a full block into a new one, and updates `place`. An append to the last block moves nothing, so
  * ascending keys leave full blocks. */
-static int split(struct gs_order *order, struct gs_order_place *place) {
+static void split(struct gs_order *order, struct gs_order_place *place) {
     struct gs_order_block *full = order->blocks[place->block];
     bool appends = place->block + 1 == order->block_count && place->index == full->count;
     uint32_t stays = appends ? full->count : full->count / 2;
     struct gs_order_block *block = new_block(order, place->block + 1);
-    if (block == NULL) {
-        return GS_ENOMEM;
-    }
     block->count = full->count - stays;
     memcpy(block->entries, &full->entries[stays], block->count * sizeof block->entries[0]);
     full->count = stays;
@@ -90,22 +80,19 @@ static int split(struct gs_order *order, struct gs_order_place *place) {
         place->block++;
         place->index -= stays;
     }
-    return 0;
 }
 
-int gs_order_insert(struct gs_order *order, struct gs_table_entry *entry) {
+void gs_order_insert(struct gs_order *order, struct gs_table_entry *entry) {
     struct gs_order_place place = place_after(order, entry->key);
-    if (order->block_count == 0 && new_block(order, 0) == NULL) {
-        return GS_ENOMEM;
+    if (order->block_count == 0) {
+        new_block(order, 0);
     }
     struct gs_order_block *block = order->blocks[place.block];
     if (place.index > 0 && gs_slice_compare(block->entries[place.index - 1]->key, entry->key) == 0) {
-        return 0;
+        return;
     }
     if (block->count == GS_ORDER_BLOCK) {
-        if (split(order, &place) != 0) {
-            return GS_ENOMEM;
-        }
+        split(order, &place);
         block = order->blocks[place.block];
     }
     memmove(&block->entries[place.index + 1], &block->entries[place.index],
@@ -113,7 +100,6 @@ int gs_order_insert(struct gs_order *order, struct gs_table_entry *entry) {
     block->entries[place.index] = entry;
     block->count++;
     order->count++;
-    return 0;
 }
 
 static void drop_block(struct gs_order *order, uint32_t at) {

@@ -26,9 +26,9 @@ struct gs_order_place {
 
 /* Frees the index, but not the entries, which it only borrows. */
 void gs_order_close(struct gs_order *order);
-/* Adds an entry to the sorted index, which borrows it until it is removed. Does nothing if the key is already present.
- * Returns 0 or GS_ENOMEM. */
-int gs_order_insert(struct gs_order *order, struct gs_table_entry *entry);
+/* Adds an entry to the sorted index, which borrows it until it is removed. Does nothing if the key is already
+ * present. */
+void gs_order_insert(struct gs_order *order, struct gs_table_entry *entry);
 /* Removes the entry with this key from the index, if there is one. */
 void gs_order_remove(struct gs_order *order, struct gs_slice key);
 /* Returns the first entry whose key is greater than `key`, or NULL. gs_order_next continues from `ret_place` in

@@ -73,21 +73,16 @@ struct gs_table_entry *gs_table_first_like(const struct gs_table *table, uint64_
     return *bucket_of(table, hash);
 }
 
-static int grow(struct gs_table *table) {
+static void grow(struct gs_table *table) {
     if (table->bucket_count == table->bucket_capacity) {
         size_t capacity = table->bucket_capacity == 0 ? BUCKETS_MIN : table->bucket_capacity * 2;
-        struct gs_table_entry **buckets =
-            realloc(table->buckets, (capacity + SHORTCUTS) * sizeof(struct gs_table_entry *));
-        if (buckets == NULL) {
-            return GS_ENOMEM;
-        }
-        table->buckets = buckets;
+        table->buckets = realloc(table->buckets, (capacity + SHORTCUTS) * sizeof(struct gs_table_entry *));
         table->bucket_capacity = capacity;
     }
     if (table->bucket_count == 0) {
         memset(table->buckets, 0, (BUCKETS_MIN + SHORTCUTS) * sizeof(struct gs_table_entry *));
         table->bucket_count = BUCKETS_MIN;
-        return 0;
+        return;
     }
     size_t fresh = table->bucket_count++;
     struct gs_table_entry **link = &table->buckets[fresh - table->bucket_capacity / 2];
@@ -103,7 +98,6 @@ static int grow(struct gs_table *table) {
             link = &entry->next;
         }
     }
-    return 0;
 }
 
 static void link_entry(struct gs_table *table, struct gs_table_entry **bucket, struct gs_table_entry *entry) {
@@ -117,9 +111,9 @@ static void link_entry(struct gs_table *table, struct gs_table_entry **bucket, s
 }
 
 /* Its hash is known. */
-static int insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
-    if (table->count >= table->bucket_count && grow(table) != 0 && table->bucket_count == 0) {
-        return GS_ENOMEM;
+static void insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
+    if (table->count >= table->bucket_count) {
+        grow(table);
     }
     struct gs_table_entry **bucket = bucket_of(table, entry->hash);
     struct gs_table_entry *there = *bucket;
@@ -130,18 +124,16 @@ static int insert_new(struct gs_table *table, struct gs_table_entry *entry, stru
     if (there == NULL) {
         link_entry(table, bucket, entry);
     }
-    return 0;
 }
 
-int gs_table_insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
+void gs_table_insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there) {
     entry->hash = hash_key(table, entry->key);
-    return insert_new(table, entry, ret_there);
+    insert_new(table, entry, ret_there);
 }
 
 int gs_table_insert_all(struct gs_table *table, struct gs_table_entry *const *entries, size_t count) {
     bool is_empty = table->bucket_count == 0;
     struct gs_table_entry *there = NULL;
-    int error = 0;
     for (size_t i = 0; i < count; i++) {
         entries[i]->hash = hash_key(table, entries[i]->key);
         if (!is_empty) {
@@ -151,20 +143,18 @@ int gs_table_insert_all(struct gs_table *table, struct gs_table_entry *const *en
     for (size_t i = 0; !is_empty && i < count; i++) {
         __builtin_prefetch(*bucket_of(table, entries[i]->hash));
     }
-    for (size_t i = 0; error == 0 && there == NULL && i < count; i++) {
-        error = insert_new(table, entries[i], &there);
+    for (size_t i = 0; there == NULL && i < count; i++) {
+        insert_new(table, entries[i], &there);
     }
-    return there != NULL ? GS_EINVAL : error;
+    return there != NULL ? GS_EINVAL : 0;
 }
 
-int gs_table_insert(struct gs_table *table, struct gs_table_entry *entry) {
-    /* A table that cannot grow still works, only slower; one without buckets cannot. */
-    if (table->count >= table->bucket_count && grow(table) != 0 && table->bucket_count == 0) {
-        return GS_ENOMEM;
+void gs_table_insert(struct gs_table *table, struct gs_table_entry *entry) {
+    if (table->count >= table->bucket_count) {
+        grow(table);
     }
     entry->hash = hash_key(table, entry->key);
     link_entry(table, bucket_of(table, entry->hash), entry);
-    return 0;
 }
 
 void gs_table_remove(struct gs_table *table, struct gs_table_entry *entry) {

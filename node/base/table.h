@@ -27,12 +27,12 @@ struct gs_table_entry *gs_table_find(const struct gs_table *table, struct gs_sli
  * and returns its hash. The second returns the first entry of that bucket, or NULL. The table must not be empty. */
 uint64_t gs_table_prefetch(const struct gs_table *table, struct gs_slice key);
 struct gs_table_entry *gs_table_first_like(const struct gs_table *table, uint64_t hash);
-/* Adds an entry whose key is set and is not in the table. 0 or GS_ENOMEM. */
-int gs_table_insert(struct gs_table *table, struct gs_table_entry *entry);
+/* Adds an entry whose key is set and is not in the table. */
+void gs_table_insert(struct gs_table *table, struct gs_table_entry *entry);
 /* The same if its key is not there yet; else `*ret_there` is the entry that has it, and nothing happens. */
-int gs_table_insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there);
+void gs_table_insert_new(struct gs_table *table, struct gs_table_entry *entry, struct gs_table_entry **ret_there);
 /* Adds many entries, none of whose keys may be there, in a fraction of the time: while one is put in, memory fetches
- * what the next ones need. 0; GS_EINVAL, GS_ENOMEM: some may be in. */
+ * what the next ones need. 0; GS_EINVAL: some may be in. */
 int gs_table_insert_all(struct gs_table *table, struct gs_table_entry *const *entries, size_t count);
 /* Takes an entry out that is in the table. */
 void gs_table_remove(struct gs_table *table, struct gs_table_entry *entry);

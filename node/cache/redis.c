@@ -191,8 +191,7 @@ static void lose(struct gs_redis *redis, const char *reason) {
 /* ---- sending ---- */
 
 static bool send_command(struct gs_redis *redis, struct command command, struct gs_buffer *bytes) {
-    bool sent =
-        bytes->failed == 0 && redis->count < GS_REDIS_COMMANDS_MAX && gs_redis_link_send(redis->link, bytes) == 0;
+    bool sent = redis->count < GS_REDIS_COMMANDS_MAX && gs_redis_link_send(redis->link, bytes) == 0;
     gs_buffer_close(bytes);
     if (sent) {
         command.sent_us = gs_mono_us();
@@ -264,7 +263,7 @@ static void on_connected(void *context) {
                 (url->user[0] != '\0' ? send_words(redis, hello, auth, 3) : send_words(redis, hello, old_auth, 2));
     sent = sent && (url->database == 0 || send_words(redis, hello, select, 2));
     if (!sent || !send_words(redis, (struct command){.kind = PROBE}, probe, 2)) {
-        lose(redis, "cannot send the handshake to Redis: out of memory");
+        lose(redis, "cannot send the handshake to Redis");
         return;
     }
     arm(redis);
@@ -456,9 +455,9 @@ static void connect_now(struct gs_redis *redis) {
     redis->state = CONNECTING;
     redis->next_us = gs_mono_us() + CONNECT_US;
     redis->link = gs_redis_link_new(redis->loop, redis->url.host[0] == '\0', &events);
-    redis->parts += redis->link != NULL;
-    if (redis->link == NULL || gs_redis_link_connect(redis->link, &redis->url, redis->attempt) != 0) {
-        lose(redis, "cannot connect to Redis: out of memory");
+    redis->parts++;
+    if (gs_redis_link_connect(redis->link, &redis->url, redis->attempt) != 0) {
+        lose(redis, "cannot connect to Redis");
     }
 }
 
@@ -549,12 +548,6 @@ void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice b
         return;
     }
     gs_redis_write_command(words, redis->expiry[0] != '\0' ? 5 : 3, &put->command);
-    if (put->command.failed != 0) {
-        gs_buffer_close(&put->command);
-        free(put);
-        redis->stats.dropped++;
-        return;
-    }
     put->value_bytes = bytes.length;
     redis->put_count++;
     redis->put_bytes += put->command.length;
@@ -580,10 +573,7 @@ int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_re
         return error;
     }
     struct gs_redis *redis = calloc(1, sizeof *redis);
-    if (redis == NULL || uv_timer_init(config->loop, &redis->timer) != 0) {
-        free(redis);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory for the connection to Redis");
-    }
+    (void)uv_timer_init(config->loop, &redis->timer);
     redis->url = url;
     redis->loop = config->loop;
     redis->timer.data = redis;

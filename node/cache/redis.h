@@ -39,7 +39,7 @@ struct gs_redis_config {
 };
 
 /* Starts connecting and keeps retrying, so an unavailable Redis is not an error. Errors: GS_EINVAL for an invalid URL,
- * GS_ENOMEM, GS_EIO. */
+ * GS_EIO. */
 int gs_redis_open(const struct gs_redis_config *config, struct gs_redis **ret_redis, struct gs_problem *problem);
 
 /* Replaces the cluster id in the keys of later reads and puts. */
@@ -57,7 +57,7 @@ enum gs_redis_outcome {
 };
 
 /* A request to read one cache entry. The caller sets the members from `key` to `context`, and must not move or free the
- * struct until `done` is called. The request needs no allocation that could fail. */
+ * struct until `done` is called. */
 struct gs_redis_read {
     struct gs_slice key; /* The aggregate's "TYPE/ID", borrowed until `done` is called. */
     /* Validates the bytes against a hash that the caller holds, because any Redis client could have written them. */

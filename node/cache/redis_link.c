@@ -61,12 +61,10 @@ static void report_lost(struct gs_redis_link *link, const char *doing, const cha
 /* Allocates a reply and its bytes in one block. */
 static void *make_reply(enum gs_redis_kind kind, const char *bytes, size_t length) {
     struct gs_redis_reply *reply = malloc(sizeof *reply + length);
-    if (reply != NULL) {
-        if (length > 0) {
-            memcpy(reply + 1, bytes, length);
-        }
-        *reply = (struct gs_redis_reply){.kind = kind, .bytes = gs_slice_make(reply + 1, length)};
+    if (length > 0) {
+        memcpy(reply + 1, bytes, length);
     }
+    *reply = (struct gs_redis_reply){.kind = kind, .bytes = gs_slice_make(reply + 1, length)};
     return reply;
 }
 
@@ -203,9 +201,6 @@ static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *
 
 struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struct gs_redis_link_events *events) {
     struct gs_redis_link *link = calloc(1, sizeof *link);
-    if (link == NULL) {
-        return NULL;
-    }
     link->events = *events;
     link->functions = (redisReplyObjectFunctions){.createString = make_string,
                                                   .createArray = reject_array,
@@ -275,9 +270,6 @@ static void on_written(uv_write_t *request, int status) {
 
 int gs_redis_link_send(struct gs_redis_link *link, struct gs_buffer *commands) {
     struct write *write = malloc(sizeof *write);
-    if (write == NULL) {
-        return GS_ENOMEM;
-    }
     write->commands = *commands;
     write->request.data = write;
     uv_buf_t buffer = uv_buf_init((char *)commands->bytes, (unsigned)commands->length);

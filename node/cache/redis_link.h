@@ -34,8 +34,7 @@ struct gs_redis_link_events {
     void (*closed)(void *context); /* runs after gs_redis_link_close, once the link's memory is freed */
 };
 
-/* Creates an unconnected link to Redis. `local` selects a Unix socket instead of TCP. Returns NULL when out of
- * memory. */
+/* Creates an unconnected link to Redis. `local` selects a Unix socket instead of TCP. */
 struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struct gs_redis_link_events *events);
 
 /* Starts connecting; call it once. `attempt` selects among a host's addresses, round-robin. May return GS_EIO. */
@@ -45,7 +44,7 @@ int gs_redis_link_connect(struct gs_redis_link *link, const struct gs_redis_url 
 void gs_redis_write_command(const struct gs_slice *words, size_t count, struct gs_buffer *out);
 
 /* Sends commands on a connected link, and takes the contents of `commands` on success. The caller must limit the data
- * in flight. Errors: GS_ENOMEM, GS_EIO. */
+ * in flight. Errors: GS_EIO. */
 int gs_redis_link_send(struct gs_redis_link *link, struct gs_buffer *commands);
 
 void gs_redis_link_close(struct gs_redis_link *link);

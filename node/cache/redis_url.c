@@ -181,7 +181,8 @@ int gs_redis_url_parse(const char *text, struct gs_redis_url *ret_url, struct gs
     } else if (begins(whole, "unix://")) {
         error = read_unix(text_part(text + strlen("unix://")), &url, problem);
     } else if (begins(whole, "rediss://") || begins(whole, "valkeys://")) {
-        error = bad(problem, "TLS is not supported; put HAProxy between the node and Redis (docs/capacity.md)");
+        error =
+            bad(problem, "TLS is not supported; put HAProxy between the node and Redis (docs/operations/capacity.md)");
     } else {
         error = bad(problem,
                     "the URL must begin with redis://, valkey:// or unix:// (Cluster and Sentinel are not supported)");

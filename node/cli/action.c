@@ -89,11 +89,18 @@ static int read_args(const char *args, struct gs_buffer *value) {
 
 static int check_each(const struct gs_each_options *each, bool has_player) {
     if (each->type == NULL) {
-        const char *option = each->run != NULL ? "run" : each->skips_rules ? "skip-rules" : NULL;
+        const char *option = each->run != NULL        ? "run"
+                             : each->skips_rules      ? "skip-rules"
+                             : each->filter_count > 0 ? "where"
+                                                      : NULL;
         return option == NULL ? 0 : gs_cli_usage("action", "--%s requires --each TYPE", option);
     }
     if (!gs_id_valid(gs_characters_of(each->type)) || strncmp(each->type, "gs.", 3) == 0) {
         return gs_cli_usage("action", "--each must name a type of your aggregates");
+    }
+    if (each->run == NULL && !each->is_dry_run) {
+        return gs_cli_usage("action", "--each requires --run NAME: the same name continues a run and repeats no call, "
+                                      "and a new name calls the action for every aggregate again");
     }
     if (each->run != NULL && (!gs_id_valid(gs_characters_of(each->run)) || strlen(each->run) > RUN_BYTES_MAX)) {
         return gs_cli_usage("action", "--run must be 1 to %d letters, digits or the characters _ . : -", RUN_BYTES_MAX);
@@ -112,7 +119,10 @@ int gs_cli_action(int argc, char **argv) {
         {"dry-run", "print the event that the call would write, and write nothing", .flag = &each.is_dry_run},
         {"player", "call the action for this player: a player id, or a token's sub claim", .value = &player},
         {"each", "call it for each aggregate of this type, as args.id; also needs sync:read", .value = &each.type},
-        {"run", "with --each: the run's name, under which it continues and repeats no call", .value = &each.run},
+        {"run", "required with --each: the run's name, under which it continues and repeats no call",
+         .value = &each.run},
+        {"where", "with --each: only aggregates whose indexed field matches, as in /level:gte:10 (repeatable)",
+         .value = each.filters, .max = GS_EACH_FILTERS_MAX, .count = &each.filter_count},
         {"skip-rules", "with --each: skip transitions, maxGain and the check (needs the scope admin)",
          .flag = &each.skips_rules},
         gs_option_url(&shards, GS_URL_HELP),
@@ -121,7 +131,7 @@ int gs_cli_action(int argc, char **argv) {
         {0},
     };
     gs_options_parse("action",
-                     "run NAME [ARGS] [--player PLAYER | --each TYPE [--run NAME]] [--dry-run] "
+                     "run NAME [ARGS] [--player PLAYER | --each TYPE --run NAME [--where FILTER]] [--dry-run] "
                      "[--url URL] [--token-file FILE] [--shard I]",
                      argc, argv, options, words, 3);
     if (strcmp(words[0], "run") != 0 || !gs_id_valid(gs_characters_of(words[1]))) {

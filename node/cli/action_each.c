@@ -5,12 +5,16 @@
 #include "node/cli/bulk.h"
 #include "node/cli/command_line.h"
 #include "node/cli/request.h"
+#include "node/cli/subject_path.h"
 
 #include <inttypes.h>
-#include <sodium.h>
 #include <string.h>
 
-enum { CONNECTIONS = 16, PARTS_MAX = 10000, PATH_SIZE = 1024, LINK_ATTEMPTS = 15, LINK_PAUSE_MS = 200 };
+/* A call can wait a round trip for its home, so the rate depends on the number of connections. These
+ * take a third of the waits for homes that a node allows by default. */
+enum { CONNECTIONS = 64, PARTS_MAX = 10000, PATH_SIZE = 1024, LINK_ATTEMPTS = 15, LINK_PAUSE_MS = 200 };
+
+#define UNUSED_RUN "gs.dry-run"
 
 struct aggregate {
     struct aggregate *next;
@@ -55,9 +59,9 @@ static int catch_up(const struct gs_each_options *options, struct search *search
     if (unavailable != 0 || !is_incomplete) {
         return unavailable;
     }
-    const bool needs_all = options->run != NULL && !options->is_dry_run &&
-                           (get_schema(search, options->type) != 0 ||
-                            !gs_slice_is(gs_map_text(gs_contents_of(&search->response), "writes"), "home"));
+    const bool needs_all =
+        !options->is_dry_run && (get_schema(search, options->type) != 0 ||
+                                 !gs_slice_is(gs_map_text(gs_contents_of(&search->response), "writes"), "home"));
     search->problem.code = 0;
     for (int left = needs_all ? LINK_ATTEMPTS : 1; left > 0; left--) { /* a node that has just started has no links */
         is_incomplete = false;
@@ -76,10 +80,16 @@ static int catch_up(const struct gs_each_options *options, struct search *search
 static int find_aggregates(struct run *run, struct search *search) {
     struct gs_slice cursor = gs_characters_of("");
     do {
-        char path[PATH_SIZE];
-        (void)snprintf(path, sizeof path, "/state/%s?limit=1000&fields=/id&outline=1%s%.*s", run->options->type,
-                       cursor.length > 0 ? "&cursor=" : "", (int)cursor.length, (const char *)cursor.bytes);
-        const int error = get(search, path);
+        struct gs_buffer path = {0};
+        gs_buffer_printf(&path, "/state/%s?limit=1000&fields=/id&outline=1", run->options->type);
+        for (uint32_t i = 0; i < run->options->filter_count; i++) {
+            gs_buffer_text(&path, "&where=");
+            gs_percent_encode(run->options->filters[i], &path);
+        }
+        gs_buffer_printf(&path, "%s%.*s%c", cursor.length > 0 ? "&cursor=" : "", (int)cursor.length,
+                         (const char *)cursor.bytes, '\0');
+        const int error = get(search, (const char *)path.bytes);
+        gs_buffer_close(&path);
         if (error != 0) {
             return error;
         }
@@ -87,10 +97,7 @@ static int find_aggregates(struct run *run, struct search *search) {
         for (struct gs_items each = gs_items_of(gs_map_get(page, "items")); gs_items_next(&each); run->count++) {
             struct aggregate found = {.shard = search->shards->current, .id = gs_map_get(each.value, "aggregateId")};
             found.id.bytes = gs_arena_copy(&run->arena, found.id.bytes, found.id.length);
-            *run->end = found.id.bytes != NULL ? gs_arena_copy(&run->arena, &found, sizeof found) : NULL;
-            if (*run->end == NULL) {
-                return GS_ENOMEM;
-            }
+            *run->end = gs_arena_copy(&run->arena, &found, sizeof found);
             run->end = &(*run->end)->next;
         }
         cursor = gs_map_text(page, "next");
@@ -100,7 +107,7 @@ static int find_aggregates(struct run *run, struct search *search) {
 
 static int search_shard(struct run *run, const struct gs_shards *shards) {
     struct search search = {.shards = shards, .connection.client = gs_http_client_new(shards->url, shards->token)};
-    int error = search.connection.client != NULL ? catch_up(run->options, &search) : GS_ENOMEM;
+    int error = catch_up(run->options, &search);
     error = error != 0 ? error : find_aggregates(run, &search);
     if (error == 0 && run->count == 0) {
         error = get_schema(&search, run->options->type);
@@ -109,7 +116,7 @@ static int search_shard(struct run *run, const struct gs_shards *shards) {
     }
     gs_buffer_close(&search.response);
     gs_sender_disconnect(&search.connection);
-    return error == 0 ? 0 : gs_cli_fail("action", "%s", error != GS_ENOMEM ? search.problem.detail : "out of memory");
+    return error == 0 ? 0 : gs_cli_fail("action", "%s", search.problem.detail);
 }
 
 /* Completes `job->why`, and stops the shard if no other aggregate would fare better. */
@@ -162,10 +169,7 @@ static void call_for(void *context, struct gs_sender_connection *connection, voi
     struct gs_buffer body = {0};
     gs_buffer_append(&args, run->options->args.bytes, run->options->args.length);
     gs_items_set(&args, gs_characters_of("id"), aggregate->id);
-    body.failed = args.failed;
-    if (args.failed == 0) {
-        gs_json_write(gs_contents_of(&args), &body);
-    }
+    gs_json_write(gs_contents_of(&args), &body);
     const bool is_done = call_parts(run, &job, &body);
     pthread_mutex_lock(&run->bulk.lock);
     if (is_done) {
@@ -188,7 +192,7 @@ static void call_for(void *context, struct gs_sender_connection *connection, voi
 static int call_all(struct run *run, struct gs_shards *shards, const char *advice) {
     struct gs_sender *sender = gs_sender_open(shards->url, shards->token, CONNECTIONS, call_for, run);
     if (sender == NULL) {
-        return gs_cli_fail("action", "out of memory or threads");
+        return gs_cli_fail("action", "cannot start a thread");
     }
     gs_bulk_catch_interrupts();
     gs_progress_start(&run->bulk.progress, "calling", "aggregates", run->count, false);
@@ -210,20 +214,13 @@ static int call_all(struct run *run, struct gs_shards *shards, const char *advic
 
 int gs_action_run_each(const struct gs_each_options *options, struct gs_shards *shards) {
     struct run run = {.options = options, .end = &run.first, .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
-    char drawn[sizeof "r0123456789ab"];
-    char advice[PATH_SIZE] = "nothing was written";
-    (void)snprintf(drawn, sizeof drawn, "r%08x%04x", randombytes_random(), randombytes_random() & 0xffff);
-    const char *name = options->run != NULL ? options->run : drawn;
-    (void)snprintf(run.path, sizeof run.path, "/actions/%s?each=%s&run=%s%s%s", options->action, options->type, name,
-                   options->is_dry_run ? "&dryRun=true" : "", options->skips_rules ? "&skipRules=true" : "");
+    const char *advice = options->is_dry_run ? "nothing was written" : "to continue, run the same command again";
+    (void)snprintf(run.path, sizeof run.path, "/actions/%s?each=%s&run=%s%s%s", options->action, options->type,
+                   options->run != NULL ? options->run : UNUSED_RUN, options->is_dry_run ? "&dryRun=true" : "",
+                   options->skips_rules ? "&skipRules=true" : "");
     int status = gs_shards_select_all(shards);
     if (status != 0) {
         return status;
-    }
-    if (!options->is_dry_run) {
-        (void)snprintf(advice, sizeof advice, "to continue, run the command with --run %s", name);
-        gs_print("If this run stops, continue it with --run %s\n", name);
-        (void)fflush(stdout);
     }
     while (gs_shards_next(shards)) {
         gs_shards_record(shards, search_shard(&run, shards));

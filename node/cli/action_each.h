@@ -5,10 +5,14 @@
 
 #include "node/cli/shards.h"
 
+enum { GS_EACH_FILTERS_MAX = 8 };
+
 /* All members are borrowed. The names are valid ids. */
 struct gs_each_options {
     const char *action, *type;
-    const char *run;      /* NULL for a new run */
+    const char *run;                          /* may be NULL in a dry run */
+    const char *filters[GS_EACH_FILTERS_MAX]; /* as in the parameter `where` of a query */
+    uint32_t filter_count;
     struct gs_slice args; /* a canonical map without `id` */
     bool is_dry_run, skips_rules;
 };

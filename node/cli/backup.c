@@ -73,7 +73,7 @@ static void find_place(const char *store, const char *data_dir, char buffer[PATH
 
 /* Prints warnings (gs_restore_warn) to stderr, or adds them to the JSON object in `out` unless that is NULL. */
 static void show_warnings(const char *command, const struct gs_buffer *warnings, struct gs_buffer *out) {
-    if (warnings->length == 0 || warnings->failed != 0) {
+    if (warnings->length == 0) {
         return;
     }
     if (out != NULL) {

@@ -1,6 +1,5 @@
 /* `globalstate ban SUBJECT` and `globalstate unban SUBJECT` send a request to one region, which replicates the
  * change. */
-#include "gossip/actor.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/connection.h"
@@ -54,12 +53,6 @@ static void print_done(const struct request *request, const struct gs_shards *sh
     } else if (bans) {
         gs_print("%s is banned %s%s\n", request->subject, request->until != NULL ? "until " : "until the ban is lifted",
                  request->until != NULL ? request->until : "");
-        if (!gs_actor_is_player(gs_slice_make(request->subject, strlen(request->subject)))) {
-            (void)fflush(stdout);
-            gs_print_to(stderr,
-                        "note: this ban does not block player tokens; to ban a player, use " GS_PLAYER_PREFIX "%s\n",
-                        request->subject);
-        }
     } else {
         gs_print("%s is no longer banned\n", request->subject);
     }
@@ -75,7 +68,7 @@ static int ask_shards(struct request *request) {
     make_body(request, &body);
     gs_subject_path_write(request->subject, "ban", &path);
     gs_buffer_byte(&path, '\0');
-    int status = path.failed != 0 ? gs_cli_fail(shards->command, "out of memory") : gs_shards_select_all(shards);
+    int status = gs_shards_select_all(shards);
     while (status == 0 && gs_shards_next(shards)) {
         const long code = gs_cli_send(&client, bans ? "POST" : "DELETE", &body, "%s", (const char *)path.bytes);
         /* An earlier attempt may have lifted the ban in some shards. */

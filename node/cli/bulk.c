@@ -10,7 +10,7 @@
 #include <signal.h>
 #include <string.h>
 
-enum { CONFLICTS_MAX = 3, CATCH_UP_MS = 10000 };
+enum { CONFLICTS_MAX = 3, BUSY_HOMES_MAX = 25, CATCH_UP_MS = 10000 };
 
 static atomic_bool is_interrupted;
 
@@ -60,9 +60,12 @@ static bool should_retry(void *context, const struct gs_sender_connection *conne
         gs_json_parse_response(gs_contents_of(body), &job->response, NULL) != 0) {
         job->response.length = 0;
     }
-    if (gs_bulk_is_stopped(job) || gs_bulk_has_code(job, "home_unreachable") || gs_bulk_has_code(job, "draining") ||
-        gs_bulk_has_code(job, "region_retired") || is_outrun(job)) {
+    if (gs_bulk_is_stopped(job) || gs_bulk_has_code(job, "draining") || gs_bulk_has_code(job, "region_retired") ||
+        is_outrun(job)) {
         return false;
+    }
+    if (gs_bulk_has_code(job, "home_unreachable")) { /* the response names the home only if that is down */
+        return gs_map_get(gs_contents_of(&job->response), "home").length == 0 && ++job->conflicts < BUSY_HOMES_MAX;
     }
     return gs_bulk_has_code(job, "version_conflict")
                ? ++job->conflicts < CONFLICTS_MAX
@@ -77,9 +80,9 @@ bool gs_bulk_post(struct gs_bulk_job *job, const char *path, const struct gs_buf
                                               .should_retry = should_retry,
                                               .context = job};
     job->conflicts = 0;
-    const int error = body->failed != 0 ? GS_ENOMEM : gs_sender_send(job->connection, &request);
+    const int error = gs_sender_send(job->connection, &request);
     if (error != 0) {
-        gs_bulk_stop(job, error == GS_ENOMEM ? "out of memory" : job->connection->problem.detail);
+        gs_bulk_stop(job, job->connection->problem.detail);
         return false;
     }
     const long status = job->connection->answer.status;
@@ -135,13 +138,13 @@ static void note_region(const char *command, bool warns, struct gs_slice region,
 int gs_bulk_catch_up(const struct gs_shards *shards, bool warns, bool *is_incomplete, struct gs_problem *problem) {
     struct gs_region_view region = {0};
     struct gs_convergence convergence = {0};
-    int error = gs_region_open(&region, shards->url, shards->token);
+    gs_region_open(&region, shards->url, shards->token);
     gs_http_client_name_shard(region.client, shards->current);
-    error = error != 0 ? error : gs_convergence_begin(&convergence, &region, 1, true);
-    error = error != 0 ? error : gs_convergence_wait(&convergence, CATCH_UP_MS);
-    if (error == 0 && region.error != 0) {
+    gs_convergence_begin(&convergence, &region, 1, true);
+    gs_convergence_wait(&convergence, CATCH_UP_MS);
+    int error = region.error;
+    if (error != 0) {
         *problem = region.problem;
-        error = region.error;
     }
     for (uint32_t i = 0; error == 0 && i < convergence.lack_count; i++) {
         if (gs_slice_is(gs_item_text(gs_region_member(&region, "region")), convergence.lacks[i].region)) {

@@ -40,7 +40,7 @@ bool gs_bulk_has_code(const struct gs_bulk_job *job, const char *code);
 /* Ends a pass in which `left` things were not reached. Returns an exit status, and prints the reason with `advice`. */
 int gs_bulk_finish(struct gs_bulk *bulk, struct gs_shards *shards, uint64_t left, const char *advice);
 
-/* The functions of the search return 0, or an error that `problem` describes unless it is GS_ENOMEM. */
+/* The functions of the search return 0, or an error that `problem` describes. */
 
 /* Replaces `response` with the canonical value of a GET, or of a POST if there is a `body`. */
 int gs_bulk_fetch(struct gs_sender_connection *connection, struct gs_shard shard, const char *path,

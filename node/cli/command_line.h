@@ -36,6 +36,7 @@ int gs_cli_events(int argc, char **argv);
 int gs_cli_watch(int argc, char **argv);
 int gs_cli_rollback(int argc, char **argv);
 int gs_cli_backup(int argc, char **argv);
+int gs_cli_staging(int argc, char **argv);
 int gs_cli_restore(int argc, char **argv);
 int gs_cli_compact(int argc, char **argv);
 int gs_cli_split(int argc, char **argv);

@@ -1,4 +1,4 @@
-/* `globalstate compact`: converts the database of a stopped node to the compact layout (docs/postgresql.md). */
+/* `globalstate compact`: converts the database of a stopped node to the compact layout (postgresql.md). */
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
@@ -34,8 +34,9 @@ int gs_cli_compact(int argc, char **argv) {
                             engine == NULL ? problem.detail : "only a PostgreSQL database has a layout to convert");
     }
     if (!is_confirmed) {
-        return gs_cli_usage("compact", "the conversion is permanent; read \"Layouts\" in docs/postgresql.md, take a "
-                                       "backup, and add --yes");
+        return gs_cli_usage("compact",
+                            "the conversion is permanent; read \"Layouts\" in docs/operations/postgresql.md, take a "
+                            "backup, and add --yes");
     }
     const struct gs_copy_progress progress = {.report = gs_progress_report, .context = &display};
     if (engine->compact(gs_store_location(engine, url), &progress, name_loss, &problem) != 0) {

@@ -73,10 +73,8 @@ static int raise_target(void *context, const char *id, const char *name, uint64_
             return 0;
         }
     }
-    if (gs_array_grow(NULL, &convergence->target, convergence->target_count, &convergence->target_capacity, 16,
-                      sizeof *convergence->target) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &convergence->target, convergence->target_count, &convergence->target_capacity, 16,
+                  sizeof *convergence->target);
     struct gs_convergence_target *entry = &convergence->target[convergence->target_count++];
     entry->seq = seq;
     snprintf(entry->id, sizeof entry->id, "%s", id);
@@ -115,27 +113,25 @@ static const struct gs_region_view *find_speaker(const struct gs_convergence *co
     return all && !convergence->peers_too ? NULL : first;
 }
 
-int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_view *regions, uint32_t count,
-                         bool peers_too) {
+void gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_view *regions, uint32_t count,
+                          bool peers_too) {
     *convergence = (struct gs_convergence){.regions = regions, .count = count, .peers_too = peers_too};
-    int error = 0;
     for (uint32_t i = 0; i < count; i++) {
         (void)gs_region_refresh(&regions[i]);
     }
     const struct gs_region_view *speaker = find_speaker(convergence);
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         if (regions[i].error == 0 && !is_retired(&regions[i])) {
-            error = visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
+            (void)visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
         }
     }
     struct gs_items peers = list_peers(speaker);
-    while (error == 0 && gs_items_next(&peers)) {
+    while (gs_items_next(&peers)) {
         const struct gs_slice peer = peers.value;
         if (!gs_item_is_true(gs_map_get(peer, "retired"))) {
-            error = visit(speaker, gs_map_get(peer, "vector"), raise_target, convergence);
+            (void)visit(speaker, gs_map_get(peer, "vector"), raise_target, convergence);
         }
     }
-    return error;
 }
 
 void gs_convergence_close(struct gs_convergence *convergence) {
@@ -177,7 +173,7 @@ static struct gs_lack *add_lack(struct gs_convergence *convergence, const char *
     if (convergence->lacks == NULL) {
         convergence->lacks = calloc(GS_LACKS_MAX, sizeof *convergence->lacks);
     }
-    if (convergence->lacks == NULL || convergence->lack_count == GS_LACKS_MAX) {
+    if (convergence->lack_count == GS_LACKS_MAX) {
         return NULL;
     }
     struct gs_lack *lack = &convergence->lacks[convergence->lack_count++];
@@ -225,6 +221,17 @@ static const struct gs_region_view *find_region(const struct gs_convergence *con
     return NULL;
 }
 
+/* A region that is down or cut off can have events that no other region knows of, unless it was drained or suspended.
+ */
+static bool may_hide_events(const struct gs_region_view *speaker, struct gs_slice peer) {
+    for (struct gs_items each = gs_items_of(gs_region_member(speaker, "drains")); gs_items_next(&each);) {
+        if (gs_slice_compare(gs_map_get(each.value, "region"), gs_map_get(peer, "region")) == 0) {
+            return false;
+        }
+    }
+    return !gs_slice_is(gs_map_text(peer, "state"), "alive") && !gs_item_is_true(gs_map_get(peer, "suspended"));
+}
+
 /* Checks the regions that have not responded, using a peer's reports. Returns true if a region is left to wait for. */
 static bool check_peers(struct gs_convergence *convergence) {
     const struct gs_region_view *speaker = find_speaker(convergence);
@@ -240,6 +247,10 @@ static bool check_peers(struct gs_convergence *convergence) {
             compare(convergence, speaker, gs_map_get(peer, "vector"), name);
             convergence->parties += convergence->peers_too ? 1 : 0; /* else its URL has been counted */
             waits = waits || (convergence->lack_count > before && strcmp(state, "alive") == 0);
+            if (convergence->peers_too && convergence->lack_count == before && may_hide_events(speaker, peer)) {
+                convergence->converged = false;
+                (void)add_lack(convergence, name, "");
+            }
         }
     }
     return waits;
@@ -328,14 +339,15 @@ static void explain_link(struct gs_slice peer, const char *other, struct gs_lack
         snprintf(lack->why, sizeof lack->why, "they are being replicated");
         return;
     }
+    const char *word = strcmp(state, "left") == 0 ? "stopped" : state;
     struct gs_slice silent = gs_map_get(peer, "silentMs");
     if (gs_value_kind(gs_map_get(peer, "notice")) == GS_KIND_STR && gs_value_kind(silent) != GS_KIND_INT) {
         snprintf(lack->why, sizeof lack->why, "%s is not linked, and runs another version", other);
     } else if (gs_value_kind(silent) == GS_KIND_INT) {
-        snprintf(lack->why, sizeof lack->why, "%s is %s and has not responded for %" PRIu64 " s", other, state,
+        snprintf(lack->why, sizeof lack->why, "%s is %s and has not responded for %" PRIu64 " s", other, word,
                  gs_show_number(peer, "silentMs") / 1000);
     } else {
-        snprintf(lack->why, sizeof lack->why, "%s is %s and has not connected since this node started", other, state);
+        snprintf(lack->why, sizeof lack->why, "%s is %s and has not connected since this node started", other, word);
     }
 }
 
@@ -343,7 +355,7 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
     struct gs_region_view *there = (struct gs_region_view *)find_region(convergence, lack->region);
     const struct gs_region_view *source = find_region(convergence, lack->of);
     struct gs_slice peer;
-    if (lack->of[0] == '\0') {
+    if (lack->why[0] != '\0') {
         return;
     }
     if (source != NULL && find_peer(source, lack->region, &peer)) {
@@ -370,7 +382,7 @@ static void explain(struct gs_convergence *convergence, struct gs_lack *lack) {
     }
 }
 
-int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
+void gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
     uint64_t start = gs_mono_ms();
     while (poll_regions(convergence) && gs_mono_ms() - start < wait_ms) {
         gs_cli_pause(POLL_MS);
@@ -383,7 +395,6 @@ int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms) {
     for (uint32_t i = 0; i < convergence->lack_count; i++) {
         explain(convergence, &convergence->lacks[i]);
     }
-    return convergence->converged || convergence->lacks != NULL ? 0 : GS_ENOMEM;
 }
 
 void gs_convergence_print(const struct gs_convergence *convergence) {

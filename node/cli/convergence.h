@@ -42,19 +42,19 @@ struct gs_convergence {
     struct gs_convergence_target *target; /* for each origin, the event that all regions must reach; owned */
     uint32_t target_count, target_capacity;
     struct gs_lack *lacks; /* what the regions lacked at the last poll, up to GS_LACKS_MAX entries; owned */
-    uint32_t lack_count, lack_capacity;
+    uint32_t lack_count;
     uint32_t parties; /* the number of regions that the check covers */
     bool converged;
 };
 
 /* Starts a convergence check by querying each of `regions` for the events that it has. There must be at least one
  * region, and all must be open. With `peers_too`, pass exactly one, which also reports its peers' progress. A region
- * that does not respond counts as lacking everything. Returns 0 or GS_ENOMEM. */
-int gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_view *regions, uint32_t count,
-                         bool peers_too);
+ * that does not respond counts as lacking everything. */
+void gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_view *regions, uint32_t count,
+                          bool peers_too);
 /* Waits until every region has all events that any region had at gs_convergence_begin. Also stops when no reachable
- * region is left to wait for, or after `wait_ms`. Returns 0 or GS_ENOMEM. */
-int gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms);
+ * region is left to wait for, or after `wait_ms`. */
+void gs_convergence_wait(struct gs_convergence *convergence, uint64_t wait_ms);
 void gs_convergence_close(struct gs_convergence *convergence);
 
 /* Prints a line that says whether the regions have converged, and a line for each set of events that a region lacks. */

@@ -46,8 +46,8 @@ static int make_directory(struct gs_development *development, struct gs_serve_co
         development->temporary[0] = '\0';
         return error;
     }
-    error = gs_serve_config_set_data_dir(config, development->temporary);
-    return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "out of memory");
+    gs_serve_config_set_data_dir(config, development->temporary);
+    return 0;
 }
 
 static int prepare_key(struct gs_development *development, struct gs_serve_config *config, struct gs_problem *problem) {
@@ -141,7 +141,7 @@ int gs_development_mint_token(const struct gs_serve_config *config, struct gs_bu
     }
     gs_buffer_byte(token, '\0');
     gs_token_keys_close(&keys);
-    return error != 0 ? error : token->failed;
+    return error;
 }
 
 static void print_token(const struct gs_serve_config *config) {

@@ -17,8 +17,8 @@ struct gs_development {
 };
 
 /* Creates the data directory, key, trust file and token secret that `config` needs but lacks, and sets their paths in
- * it. Turns authentication off unless it is configured or the node is exposed to the network. Returns 0, GS_EINVAL,
- * GS_EIO or GS_ENOMEM. Close `development` even after an error. */
+ * it. Turns authentication off unless it is configured or the node is exposed to the network. Returns 0, GS_EINVAL or
+ * GS_EIO. Close `development` even after an error. */
 int gs_development_prepare(struct gs_development *development, struct gs_serve_config *config,
                            struct gs_problem *problem);
 /* Appends an administrator's token and a NUL to `token`. Returns 0, or an error if the secret cannot be read. */

@@ -74,10 +74,8 @@ static int show_page(struct gs_cli_client *client, const struct gs_buffer *route
         return 0;
     }
     *ret_next = calloc(1, next.length + 1); /* no strndup: the text has no end of its own */
-    if (*ret_next != NULL) {
-        memcpy(*ret_next, next.bytes, next.length);
-    }
-    return *ret_next == NULL ? gs_cli_fail("export", "out of memory") : 0;
+    memcpy(*ret_next, next.bytes, next.length);
+    return 0;
 }
 
 static int show(const struct gs_shards *shards, const struct gs_buffer *route, const char *from) {
@@ -154,9 +152,7 @@ int gs_cli_export(int argc, char **argv) {
     }
     gs_buffer_text(&route, player != NULL ? "" : "?limit=500");
     gs_buffer_byte(&route, '\0');
-    int status = route.failed != 0 ? gs_cli_fail("export", "out of memory")
-                 : name != NULL    ? show(&shards, &route, cursor)
-                                   : show_shards(&shards, &route, cursor);
+    int status = name != NULL ? show(&shards, &route, cursor) : show_shards(&shards, &route, cursor);
     gs_buffer_close(&route);
     return status;
 }

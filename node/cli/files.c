@@ -36,7 +36,7 @@ static int read_bytes(const char *path, size_t max, struct gs_buffer *ret_text, 
         }
     }
     close(file);
-    return error != 0 ? error : ret_text->failed;
+    return error;
 }
 
 static struct gs_slice contents(const struct gs_buffer *text) {
@@ -142,7 +142,7 @@ int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_pr
     skip_line_end(ret_text);
     error = error != 0 ? error : refuse_stray(gs_stray_describe(contents(ret_text)), path, problem);
     gs_buffer_byte(ret_text, '\0');
-    return error != 0 ? error : ret_text->failed;
+    return error;
 }
 
 int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct gs_problem *problem) {
@@ -202,7 +202,7 @@ int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs
 }
 
 /* Gives a variable's value the form of a file. Many platforms allow no line breaks in a value. */
-static int read_value(const char *value, struct gs_buffer *ret_text, struct gs_problem *problem) {
+static void read_value(const char *value, struct gs_buffer *ret_text) {
     const struct gs_slice text = gs_slice_make(value, strlen(value));
     const bool is_one_line = strcspn((const char *)text.bytes, "\r\n") >= text.length;
     for (size_t i = 0; i < text.length; i++) {
@@ -212,7 +212,6 @@ static int read_value(const char *value, struct gs_buffer *ret_text, struct gs_p
         i += ends_line && is_escape ? 1 : 0;
     }
     normalize(ret_text);
-    return ret_text->failed == 0 ? 0 : gs_problem_set(problem, ret_text->failed, NULL, "out of memory");
 }
 
 static bool parse_key(const char *text, size_t length, struct gs_key_pair *ret_pair) {
@@ -271,7 +270,12 @@ int gs_trust_of_key(const char *region, const gs_public_key *key, struct gs_trus
 int gs_trust_read(const char *text, const char *path, struct gs_trust *ret_trust, struct gs_problem *problem) {
     struct gs_buffer lines = {0};
     const char *source = text != NULL ? "GS_TRUST" : path;
-    int error = text != NULL ? read_value(text, &lines, problem) : gs_file_read(path, TRUST_FILE_MAX, &lines, problem);
+    int error = 0;
+    if (text != NULL) {
+        read_value(text, &lines);
+    } else {
+        error = gs_file_read(path, TRUST_FILE_MAX, &lines, problem);
+    }
     if (error == 0) {
         error = gs_trust_parse((const char *)lines.bytes, lines.length, ret_trust, problem);
         if (error != 0) {

@@ -39,7 +39,7 @@ int gs_key_file_create(const char *path, struct gs_key_pair *ret_pair, struct gs
 enum { GS_TRUST_LINE_SIZE = GS_REGION_NAME_MAX + 47 };
 /* Formats a line of the trust file, including its line break, and returns its length. `region` must be a valid name. */
 size_t gs_trust_line(const char *region, const gs_public_key *key, char ret_line[GS_TRUST_LINE_SIZE]);
-/* A trust file; on failure the problem names the line. GS_EIO, GS_ETOOBIG, GS_EINVAL, GS_ENOMEM. */
+/* A trust file; on failure the problem names the line. GS_EIO, GS_ETOOBIG, GS_EINVAL. */
 int gs_trust_file_read(const char *path, struct gs_trust *ret_trust, struct gs_problem *problem);
 /* Reads `text`, the value of GS_TRUST, or the file if `text` is NULL. In a value without line breaks, a comma, a
  * semicolon or the two characters `\n` end a line. */

@@ -208,8 +208,7 @@ static int list(struct gs_shards *shards, const struct search *search, bool json
     add_parameter("offset", search->offset, &path);
     add_parameter("allRegions", all_regions || !json ? "true" : NULL, &path);
     gs_buffer_byte(&path, 0);
-    const int status = path.failed != 0 ? gs_cli_fail("forks", "out of memory")
-                                        : call(shards, "GET", (const char *)path.bytes, NULL, json, print_all);
+    const int status = call(shards, "GET", (const char *)path.bytes, NULL, json, print_all);
     gs_buffer_close(&path);
     return status;
 }

@@ -21,6 +21,7 @@ struct gs_http_client {
     size_t base_length;
     struct gs_shard shard;
     bool borrows, is_lenient, is_retry;
+    char tag[GS_HTTP_TAG_SIZE];
 };
 
 _Atomic unsigned gs_http_unauthorized_count;
@@ -36,44 +37,29 @@ static size_t on_body(char *bytes, size_t size, size_t count, void *context) {
         return 0;
     }
     gs_buffer_append(body, bytes, size * count);
-    return body->failed == 0 ? size * count : 0;
+    return size * count;
 }
 
-static bool add_header(struct curl_slist **list, const char *header) {
-    struct curl_slist *longer = curl_slist_append(*list, header);
-    if (longer != NULL) {
-        *list = longer;
-    }
-    return longer != NULL;
-}
-
-static bool prepare(struct gs_http_client *client, const char *token) {
+static void prepare(struct gs_http_client *client, const char *token) {
     struct gs_buffer header = {0};
-    bool ok = client->curl != NULL && add_header(&client->headers, "Content-Type: application/json") &&
-              add_header(&client->headers, "Expect:");
-    if (ok && token != NULL) {
+    client->headers = curl_slist_append(client->headers, "Content-Type: application/json");
+    client->headers = curl_slist_append(client->headers, "Expect:");
+    if (token != NULL) {
         gs_buffer_printf(&header, "Authorization: Bearer %s", token);
         gs_buffer_byte(&header, '\0');
-        ok = header.failed == 0 && add_header(&client->headers, (const char *)header.bytes);
+        client->headers = curl_slist_append(client->headers, (const char *)header.bytes);
         gs_buffer_close(&header);
-    }
-    if (!ok) {
-        return false;
     }
     curl_easy_setopt(client->curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(client->curl, CURLOPT_PATH_AS_IS, 1L); /* an id ".." is not to lead to another route */
     curl_easy_setopt(client->curl, CURLOPT_TIMEOUT, (long)TIMEOUT_S);
     curl_easy_setopt(client->curl, CURLOPT_WRITEFUNCTION, on_body);
     curl_easy_setopt(client->curl, CURLOPT_PROTOCOLS_STR, "http,https");
-    return true;
 }
 
 struct gs_http_client *gs_http_client_new(const char *url, const char *token) {
     pthread_once(&once, initialise);
     struct gs_http_client *client = calloc(1, sizeof *client);
-    if (client == NULL) {
-        return NULL;
-    }
     client->curl = curl_easy_init();
     size_t length = strlen(url);
     while (length > 0 && url[length - 1] == '/') {
@@ -81,10 +67,7 @@ struct gs_http_client *gs_http_client_new(const char *url, const char *token) {
     }
     gs_buffer_append(&client->url, url, length);
     client->base_length = length;
-    if (client->url.failed != 0 || !prepare(client, token)) {
-        gs_http_client_free(client);
-        return NULL;
-    }
+    prepare(client, token);
     if (gs_url_is_loopback(url)) { /* a proxy elsewhere cannot reach it, and must not see the token */
         curl_easy_setopt(client->curl, CURLOPT_PROXY, "");
     }
@@ -123,6 +106,15 @@ void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard sh
 
 void gs_http_client_mark_lenient(struct gs_http_client *client, bool is_lenient) {
     client->is_lenient = is_lenient;
+}
+
+void gs_http_client_require(struct gs_http_client *client, const char *tag) {
+    (void)snprintf(client->tag, sizeof client->tag, "%s", tag);
+}
+
+void gs_http_client_read_tag(struct gs_http_client *client, char ret_tag[GS_HTTP_TAG_SIZE]) {
+    const char *tag = gs_http_client_header(client, "Preview-Tag");
+    (void)snprintf(ret_tag, GS_HTTP_TAG_SIZE, "%s", tag != nullptr ? tag : "");
 }
 
 void gs_http_client_mark_retry(struct gs_http_client *client, bool is_retry) {
@@ -168,9 +160,6 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     client->url.length = client->base_length;
     gs_buffer_text(&client->url, path);
     gs_buffer_byte(&client->url, '\0');
-    if (client->url.failed != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
-    }
     curl_easy_setopt(client->curl, CURLOPT_CUSTOMREQUEST, method);
     curl_easy_setopt(client->curl, CURLOPT_POSTFIELDS, body.bytes);
     curl_easy_setopt(client->curl, CURLOPT_POSTFIELDSIZE, (long)body.length);
@@ -180,8 +169,11 @@ int gs_http_client_call(struct gs_http_client *client, const char *method, const
     char shard[32];
     snprintf(shard, sizeof shard, "Shard: %u", client->shard.index);
     char home[] = "Home: borrow";
-    struct curl_slist with_home = {.data = home, .next = client->headers};
-    struct curl_slist with_shard = {.data = shard, .next = client->borrows ? &with_home : client->headers};
+    char match[sizeof "If-Match: " + GS_HTTP_TAG_SIZE];
+    snprintf(match, sizeof match, "If-Match: %s", client->tag);
+    struct curl_slist with_match = {.data = match, .next = client->headers};
+    struct curl_slist with_home = {.data = home, .next = client->tag[0] != '\0' ? &with_match : client->headers};
+    struct curl_slist with_shard = {.data = shard, .next = client->borrows ? &with_home : with_home.next};
     struct curl_slist first = {.next = client->shard.count > 0 ? &with_shard : with_shard.next};
     char header[300];
     snprintf(header, sizeof header, "Idempotency-Key: %s", idempotency_key != NULL ? idempotency_key : "");

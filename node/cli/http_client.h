@@ -9,10 +9,12 @@
 
 #include <stdbool.h>
 
+enum { GS_HTTP_TAG_SIZE = 40 };
+
 struct gs_http_client;
 extern _Atomic unsigned gs_http_unauthorized_count; /* the responses with 401, of all clients */
 
-/* `url` is the node's base URL, `token` may be NULL; both are copied. NULL when out of memory. */
+/* `url` is the node's base URL, `token` may be NULL; both are copied. */
 struct gs_http_client *gs_http_client_new(const char *url, const char *token);
 void gs_http_client_free(struct gs_http_client *client);
 /* How long a request may take; 30 s if nothing is said. */
@@ -25,6 +27,10 @@ void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard sh
 void gs_http_client_borrow_homes(struct gs_http_client *client);
 /* Sets whether later requests without an idempotency key have the header `Prefer: handling=lenient`. */
 void gs_http_client_mark_lenient(struct gs_http_client *client, bool is_lenient);
+/* Sends the header If-Match with later requests, or no such header if `tag` is empty. `tag` is copied. */
+void gs_http_client_require(struct gs_http_client *client, const char *tag);
+/* Copies the header Preview-Tag of the last response, or an empty string. */
+void gs_http_client_read_tag(struct gs_http_client *client, char ret_tag[GS_HTTP_TAG_SIZE]);
 /* Sets whether later requests with an idempotency key have the header `Prefer: retry`. */
 void gs_http_client_mark_retry(struct gs_http_client *client, bool is_retry);
 

@@ -34,10 +34,8 @@ static void pause_ms(long ms) {
 }
 
 static void record_latency(struct lane *lane, uint64_t us) {
-    if (gs_array_grow(NULL, &lane->latencies_us, lane->latency_count, &lane->latency_capacity, 4096,
-                      sizeof *lane->latencies_us) != 0) {
-        return;
-    }
+    gs_array_grow(NULL, &lane->latencies_us, lane->latency_count, &lane->latency_capacity, 4096,
+                  sizeof *lane->latencies_us);
     lane->latencies_us[lane->latency_count++] = us < UINT32_MAX ? (uint32_t)us : UINT32_MAX;
 }
 
@@ -193,18 +191,16 @@ static void sum_up(struct lane *lanes, uint32_t count, struct gs_lanes_result *r
         if (result->first.code == 0) {
             result->first = lane->first;
         }
-        if (all != NULL && lane->latency_count > 0) {
+        if (lane->latency_count > 0) {
             memcpy(all + filled, lane->latencies_us, lane->latency_count * sizeof *all);
             filled += lane->latency_count;
         }
         free(lane->latencies_us);
     }
-    if (all != NULL) {
-        qsort(all, filled, sizeof *all, compare_u32);
-        result->p50_ms = quantile(all, filled, 0.5);
-        result->p99_ms = quantile(all, filled, 0.99);
-        result->max_ms = quantile(all, filled, 1.0);
-    }
+    qsort(all, filled, sizeof *all, compare_u32);
+    result->p50_ms = quantile(all, filled, 0.5);
+    result->p99_ms = quantile(all, filled, 0.99);
+    result->max_ms = quantile(all, filled, 1.0);
     free(all);
 }
 
@@ -214,7 +210,7 @@ int gs_lanes_run(const struct gs_lanes_config *config, struct gs_lanes_result *r
     atomic_uint_fast64_t done = 0;
     struct gs_progress progress;
     struct gs_lanes_result result = {0};
-    int error = lanes != NULL ? 0 : GS_ENOMEM;
+    int error = 0;
     uint64_t start = gs_mono_ms();
     gs_progress_start(&progress, "replaying", "events", config->trace->count, config->json);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
@@ -231,14 +227,12 @@ int gs_lanes_run(const struct gs_lanes_config *config, struct gs_lanes_result *r
         gs_progress_update(&progress, atomic_load(&done));
         pause_ms(POLL_MS);
     }
-    for (uint32_t i = 0; lanes != NULL && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         gs_sender_close(lanes[i].sender);
     }
     result.elapsed_ms = gs_mono_ms() - start;
     gs_progress_finish(&progress, atomic_load(&done));
-    if (lanes != NULL) {
-        sum_up(lanes, count, &result);
-    }
+    sum_up(lanes, count, &result);
     free(lanes);
     *ret_result = result;
     return error;

@@ -33,7 +33,7 @@ struct gs_lanes_result {
     struct gs_problem first;       /* why the first was refused */
 };
 
-/* Sends the whole trace, with a progress bar. 0, or GS_ENOMEM / GS_EIO (a thread could not be started). */
+/* Sends the whole trace, with a progress bar. 0, or GS_EIO (a thread could not be started). */
 int gs_lanes_run(const struct gs_lanes_config *config, struct gs_lanes_result *ret_result);
 
 #endif

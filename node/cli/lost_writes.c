@@ -8,6 +8,9 @@
 
 #include <globalstate/json.h>
 
+#include <string.h>
+#include <unistd.h>
+
 static const struct {
     const char *name, *preview;
     const char *advice; /* NULL if the write leaves the list */
@@ -50,8 +53,9 @@ static void print_write(struct gs_slice write, const char *outcome) {
     gs_show_print_text(write, "detail", "\n");
 }
 
+/* Appends the id of each write that may leave the list to `ids`, with a NUL. */
 static void take_page(const struct gs_cli_client *client, const struct gs_cli_settlement *settlement, bool json,
-                      uint64_t counts[OUTCOME_COUNT]) {
+                      uint64_t counts[OUTCOME_COUNT], struct gs_buffer *ids) {
     if (json) {
         gs_print("%.*s\n", (int)client->answer.body.length, (const char *)client->answer.body.bytes);
     }
@@ -62,6 +66,11 @@ static void take_page(const struct gs_cli_client *client, const struct gs_cli_se
             outcome++;
         }
         counts[outcome]++;
+        if (!settlement->applies &&
+            (outcomes[outcome].advice == nullptr || strcmp(outcomes[outcome].name, "dependent") == 0)) {
+            const struct gs_slice id = gs_map_text(items.value, "eventId");
+            gs_buffer_printf(ids, "%.*s%c", (int)id.length, (const char *)id.bytes, 0);
+        }
         if (!json) {
             print_write(items.value, label(outcome, settlement));
         }
@@ -96,10 +105,9 @@ static int summarize(struct gs_slice last_page, const struct gs_cli_settlement *
                : 0;
 }
 
-int gs_cli_settle_lost_writes(struct gs_shards *shards, const struct gs_cli_settlement *settlement, bool json) {
-    struct gs_cli_client client = {.shards = shards};
+static int send_pages(struct gs_cli_client *client, const struct gs_cli_settlement *settlement, bool json,
+                      uint64_t counts[OUTCOME_COUNT], struct gs_buffer *ids) {
     struct gs_buffer query = {0};
-    uint64_t counts[OUTCOME_COUNT] = {0};
     add_filter("actor", settlement->actor, &query);
     add_filter("aggregateType", settlement->type, &query);
     add_filter("aggregateId", settlement->id, &query);
@@ -107,17 +115,39 @@ int gs_cli_settle_lost_writes(struct gs_shards *shards, const struct gs_cli_sett
     add_filter("confirm", settlement->confirms ? "true" : NULL, &query);
     add_filter("dryRun", settlement->applies ? NULL : "true", &query);
     gs_buffer_byte(&query, 0);
-    int status = query.failed != 0 ? gs_cli_fail("forks", "out of memory") : gs_shards_select_one(shards);
-    for (bool has_more = true; status == 0 && has_more; has_more = gs_map_get(client.json, "next").length > 0) {
-        status = gs_cli_request(&client, "POST", NULL, "/forks/refused/%s?cursor=%llu%s",
+    int status = 0;
+    for (bool has_more = true; status == 0 && has_more; has_more = gs_map_get(client->json, "next").length > 0) {
+        status = gs_cli_request(client, "POST", NULL, "/forks/refused/%s?cursor=%llu%s",
                                 settlement->dismisses ? "dismiss" : "repeat",
-                                (unsigned long long)gs_show_number(client.json, "next"), (const char *)query.bytes);
+                                (unsigned long long)gs_show_number(client->json, "next"), (const char *)query.bytes);
         if (status == 0) {
-            take_page(&client, settlement, json, counts);
+            take_page(client, settlement, json, counts, ids);
         }
     }
-    status = status != 0 ? status : summarize(client.json, settlement, json, counts);
-    gs_cli_client_close(&client);
     gs_buffer_close(&query);
+    return status;
+}
+
+/* A confirmed preview is applied write by write, because the list may have grown meanwhile. */
+int gs_cli_settle_lost_writes(struct gs_shards *shards, const struct gs_cli_settlement *settlement, bool json) {
+    struct gs_cli_client client = {.shards = shards};
+    struct gs_buffer ids = {};
+    uint64_t counts[OUTCOME_COUNT] = {};
+    int status = gs_shards_select_one(shards);
+    status = status != 0 ? status : send_pages(&client, settlement, json, counts, &ids);
+    status = status != 0 ? status : summarize(client.json, settlement, json, counts);
+    if (status == 0 && ids.length > 0 && !json && isatty(STDIN_FILENO) == 1 && isatty(STDOUT_FILENO) == 1 &&
+        gs_cli_confirm("Apply exactly this preview now?")) {
+        struct gs_cli_settlement one = {
+            .dismisses = settlement->dismisses, .confirms = settlement->confirms, .applies = true};
+        memset(counts, 0, sizeof counts);
+        for (size_t at = 0; status == 0 && at < ids.length; at += strlen(one.event) + 1) {
+            one.event = (const char *)ids.bytes + at;
+            status = send_pages(&client, &one, json, counts, nullptr);
+        }
+        status = status != 0 ? status : summarize(client.json, &one, json, counts);
+    }
+    gs_cli_client_close(&client);
+    gs_buffer_close(&ids);
     return status;
 }

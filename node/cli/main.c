@@ -45,11 +45,13 @@ static const struct {
      "list or resolve forks (conflicting histories signed by one region), and repeat lost writes"},
     {"schema", gs_cli_schema, "deploy, roll back or export schemas, actions and tables, or generate types from them"},
     {"import", gs_cli_import, "import aggregates from CSV, TSV, JSON lines or a JSON array"},
-    {"export-state", gs_cli_export_state, "export all aggregates of a type in a format that import reads"},
+    {"export-state", gs_cli_export_state, "export the states of one moment in a format that import reads"},
     {"action", gs_cli_action, "call an action, with its arguments as a JSON object"},
     {"rollback", gs_cli_rollback, "cancel all matching events, on every aggregate that they changed"},
     {"backup", gs_cli_backup, "back up a running region's store, or verify a backup"},
     {"restore", gs_cli_restore, "restore a backup, optionally to a point in time"},
+    {"staging", gs_cli_staging,
+     "turn a backup into a separate staging cluster, optionally without some types and fields"},
     {"compact", gs_cli_compact, "convert a stopped region's PostgreSQL database to the compact layout"},
     {"split", gs_cli_split, "split a cluster into more shards"},
     {"player-id", gs_cli_player_id, "print the player id of a token's sub claim"},
@@ -95,9 +97,9 @@ int gs_cli_fail(const char *command, const char *format, ...) {
 
 void gs_cli_print_line(FILE *stream, struct gs_buffer *document) {
     gs_buffer_byte(document, '\n');
-    if (document->failed == 0 && isatty(fileno(stream)) == 1) {
+    if (isatty(fileno(stream)) == 1) {
         gs_print_lines(stream, gs_slice_make(document->bytes, document->length));
-    } else if (document->failed == 0) {
+    } else {
         fwrite(document->bytes, 1, document->length, stream);
     }
     gs_buffer_close(document);

@@ -30,12 +30,13 @@ static int refuse(const struct gs_own_key *key, struct gs_problem *problem) {
     if (key->config->key_text != NULL) {
         return gs_problem_set(problem, GS_EUNTRUSTED, "GS_KEY_FILE",
                               "the database was written with another key; correct GS_KEY, or list all keys of the "
-                              "cluster in GS_TRUST (docs/runbook.md, \"The key is missing\")");
+                              "cluster in GS_TRUST (docs/operations/runbook.md, \"The key is missing\")");
     }
-    return gs_problem_set(problem, GS_EUNTRUSTED, "GS_KEY_FILE",
-                          "the region has data or peers, but its key %s (docs/runbook.md, \"The key is missing\"); "
-                          "set GS_KEY and GS_TRUST, correct GS_DATA_DIR, or restore %s",
-                          key->lacks_key_file ? "is missing" : "or trust file is wrong", key->config->key_file);
+    return gs_problem_set(
+        problem, GS_EUNTRUSTED, "GS_KEY_FILE",
+        "the region has data or peers, but its key %s (docs/operations/runbook.md, \"The key is missing\"); "
+        "set GS_KEY and GS_TRUST, correct GS_DATA_DIR, or restore %s",
+        key->lacks_key_file ? "is missing" : "or trust file is wrong", key->config->key_file);
 }
 
 /* A standby opens its store only after the previous process has stopped, which is too late to report a wrong key. */
@@ -117,7 +118,8 @@ static void advise_variables(const struct gs_serve_config *config) {
     if (gs_store_file(config->database_url) == NULL) {
         gs_log(GS_LOG_WARNING, "key_variables",
                "if the next deployment gets a new disk, first set GS_KEY=$(cat %s%s%s) as a secret, and "
-               "GS_TRUST=$(cat %s%s%s) if other regions have joined; see docs/containers.md, \"Platforms without a "
+               "GS_TRUST=$(cat %s%s%s) if other regions have joined; see docs/operations/containers.md, \"Platforms "
+               "without a "
                "lasting disk\"",
                quote, config->key_file, quote, quote, config->trust_file, quote);
     }

@@ -2,10 +2,9 @@
 
 #include "node/base/items.h"
 
-int gs_region_open(struct gs_region_view *region, const char *url, const char *token) {
+void gs_region_open(struct gs_region_view *region, const char *url, const char *token) {
     *region = (struct gs_region_view){.url = url};
     region->client = gs_http_client_new(url, token);
-    return region->client != NULL ? 0 : GS_ENOMEM;
 }
 
 void gs_region_close(struct gs_region_view *region) {

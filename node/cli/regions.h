@@ -21,8 +21,8 @@ struct gs_region_view {
     struct gs_buffer health;  /* that of GET /health; empty: nothing is known of it */
 };
 
-/* 0 or GS_ENOMEM. `token` may be NULL. */
-int gs_region_open(struct gs_region_view *region, const char *url, const char *token);
+/* `token` may be NULL. */
+void gs_region_open(struct gs_region_view *region, const char *url, const char *token);
 void gs_region_close(struct gs_region_view *region);
 
 /* Asks GET /cluster. 0, or an error with `region->problem` set. */

@@ -40,8 +40,7 @@ static int read_state(struct replay *replay, uint32_t region, const struct gs_tr
     struct gs_buffer value = {0};
     gs_buffer_printf(&path, "/state/%s/%s", key->type, key->id);
     gs_buffer_byte(&path, '\0');
-    const long status =
-        path.failed == 0 ? gs_region_fetch(&replay->regions[region], (const char *)path.bytes, &value, NULL) : 0;
+    const long status = gs_region_fetch(&replay->regions[region], (const char *)path.bytes, &value, NULL);
     const int error = status == 0 || (status == 200 && value.length == 0) ? GS_EIO : 0;
     if (status == 200) {
         static const char *const compared[] = {"version", "vectorClock", "state", "conflicts"};
@@ -54,7 +53,7 @@ static int read_state(struct replay *replay, uint32_t region, const struct gs_tr
     }
     gs_buffer_close(&path);
     gs_buffer_close(&value);
-    return error != 0 ? error : ret_shown->failed;
+    return error;
 }
 
 static bool key_agrees(struct replay *replay, const struct gs_trace_key *key) {
@@ -140,8 +139,9 @@ static int run(struct replay *replay, const struct gs_lanes_config *lanes) {
     }
     uint64_t start = gs_mono_ms();
     struct gs_convergence convergence;
-    bool agreed = gs_convergence_begin(&convergence, replay->regions, replay->url_count, false) == 0 &&
-                  gs_convergence_wait(&convergence, replay->settle_ms) == 0 && convergence.converged;
+    gs_convergence_begin(&convergence, replay->regions, replay->url_count, false);
+    gs_convergence_wait(&convergence, replay->settle_ms);
+    bool agreed = convergence.converged;
     if (!agreed && !replay->json) {
         gs_convergence_print(&convergence);
     }
@@ -154,14 +154,9 @@ static int run(struct replay *replay, const struct gs_lanes_config *lanes) {
 
 static int open_regions(struct replay *replay) {
     replay->regions = calloc(replay->url_count, sizeof *replay->regions);
-    if (replay->regions == NULL) {
-        return gs_cli_fail("replay", "out of memory");
-    }
     for (uint32_t i = 0; i < replay->url_count; i++) {
         struct gs_region_view *region = &replay->regions[i];
-        if (gs_region_open(region, replay->urls[i], replay->shards.token) != 0) {
-            return gs_cli_fail("replay", "out of memory");
-        }
+        gs_region_open(region, replay->urls[i], replay->shards.token);
         gs_http_client_name_shard(region->client, replay->shards.current);
         if (gs_region_refresh(region) != 0) {
             return gs_cli_fail("replay", "%s", region->problem.detail);

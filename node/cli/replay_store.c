@@ -28,9 +28,9 @@ static int count_record(void *context, uint64_t position, struct gs_slice record
 }
 
 /* The canonical form: what is kept of the one may be cleaned up, the other has not had the time. */
-static int encode(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
+static void encode(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
     out->length = 0;
-    return gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, out);
+    gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, out);
 }
 
 static void hash_aggregate(crypto_generichash_state *hash, struct gs_slice type, struct gs_slice id, uint64_t version,
@@ -54,10 +54,7 @@ static int add_to_digest(void *context, struct gs_slice type, struct gs_slice id
     struct digest *digest = context;
     crypto_generichash_state hash;
     uint64_t words[4];
-    int error = encode(aggregate, &digest->bytes);
-    if (error != 0) {
-        return error;
-    }
+    encode(aggregate, &digest->bytes);
     crypto_generichash_init(&hash, NULL, 0, sizeof words);
     hash_aggregate(&hash, type, id, version, &digest->bytes);
     crypto_generichash_final(&hash, (uint8_t *)words, sizeof words);
@@ -88,7 +85,7 @@ static int take_digest(struct gs_store *store, const struct gs_split_state *spli
         error = gs_core_visit(core, add_to_digest, ret_digest);
     }
     if (error == 0) {
-        error = gs_vector_copy(ret_applied, gs_core_applied(core));
+        gs_vector_copy(ret_applied, gs_core_applied(core));
     }
     gs_core_free(core);
     gs_buffer_close(&ret_digest->bytes);

@@ -1,10 +1,12 @@
 #include "node/cli/request.h"
 
 #include "node/base/items.h"
+#include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
+#include <strings.h>
 #include <time.h>
 
 enum { ATTEMPTS = 15 /* of 20 s each */, REFUSAL_SIZE = 512 };
@@ -15,16 +17,13 @@ void gs_cli_client_close(struct gs_cli_client *client) {
     gs_buffer_close(&client->value);
 }
 
-/* Returns NULL when out of memory. */
 static char *format_path(const char *format, va_list arguments) {
     va_list copy;
     va_copy(copy, arguments);
     const int length = vsnprintf(NULL, 0, format, copy);
     va_end(copy);
-    char *path = length >= 0 ? malloc((size_t)length + 1) : NULL;
-    if (path != NULL) {
-        (void)vsnprintf(path, (size_t)length + 1, format, arguments);
-    }
+    char *path = malloc((size_t)length + 1);
+    (void)vsnprintf(path, (size_t)length + 1, format, arguments);
     return path;
 }
 
@@ -35,19 +34,15 @@ static void exchange(struct gs_cli_client *client, const char *method, const str
     client->answer.status = 0;
     client->json = (struct gs_slice){0};
     client->problem = (struct gs_problem){0};
-    if (client->http == NULL || path == NULL || (body != NULL && body->failed != 0)) {
-        gs_problem_set(&client->problem, GS_ENOMEM, "", "out of memory");
-    } else {
-        const struct gs_slice text = body == NULL       ? (struct gs_slice){0}
-                                     : body->length > 0 ? gs_contents_of(body)
-                                                        : gs_characters_of("");
-        if (client->timeout_s > 0) {
-            gs_http_client_limit(client->http, client->timeout_s);
-        }
-        gs_http_client_name_shard(client->http, shards->current);
-        (void)gs_http_client_json(client->http, method, path, text, &client->answer, &client->value, &client->problem);
-        client->json = gs_contents_of(&client->value);
+    const struct gs_slice text = body == NULL       ? (struct gs_slice){0}
+                                 : body->length > 0 ? gs_contents_of(body)
+                                                    : gs_characters_of("");
+    if (client->timeout_s > 0) {
+        gs_http_client_limit(client->http, client->timeout_s);
     }
+    gs_http_client_name_shard(client->http, shards->current);
+    (void)gs_http_client_json(client->http, method, path, text, &client->answer, &client->value, &client->problem);
+    client->json = gs_contents_of(&client->value);
     free(path);
 }
 
@@ -109,6 +104,13 @@ int gs_cli_request_all(struct gs_shards *shards, const char *method, const struc
         gs_cli_client_close(&client);
     }
     return gs_shards_finish(shards, advice);
+}
+
+bool gs_cli_confirm(const char *question) {
+    char line[16];
+    (void)fflush(stdout);
+    gs_print_to(stderr, "%s [y/N] ", question);
+    return fgets(line, sizeof line, stdin) != NULL && (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
 }
 
 void gs_cli_pause(long ms) {

@@ -39,6 +39,9 @@ int gs_cli_check(const struct gs_cli_client *client);
 int gs_cli_request_all(struct gs_shards *shards, const char *method, const struct gs_buffer *body, const char *path,
                        void (*print)(struct gs_slice json, struct gs_shard shard), const char *advice);
 
+/* Asks on the terminal. Returns true for "y" and "yes". */
+bool gs_cli_confirm(const char *question);
+
 void gs_cli_pause(long ms);
 
 #endif

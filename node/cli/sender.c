@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-enum { QUEUED_MAX = 8, RETRY_MS_MAX = 120000, PAUSE_MS = 200 };
+enum { QUEUED_MAX = 8, RETRY_MS_MAX = 120000, PAUSE_MS = 200, PAUSE_MS_MAX = 1600 };
 
 struct worker {
     struct gs_sender *sender;
@@ -59,7 +59,8 @@ int gs_sender_send(struct gs_sender_connection *connection, const struct gs_send
     if (!moves_homes) {
         gs_http_client_borrow_homes(connection->client);
     }
-    for (connection->follows_unknown = false;;) {
+    connection->follows_unknown = false;
+    for (long pause_ms = PAUSE_MS;; pause_ms = pause_ms < PAUSE_MS_MAX ? 2 * pause_ms : pause_ms) {
         const uint64_t began_us = gs_mono_us();
         gs_http_client_mark_retry(connection->client, connection->follows_unknown);
         connection->error = gs_http_client_call(connection->client, request->method, request->path, request->body,
@@ -72,7 +73,7 @@ int gs_sender_send(struct gs_sender_connection *connection, const struct gs_send
             return connection->error;
         }
         connection->follows_unknown = connection->follows_unknown || has_unknown_outcome(connection);
-        gs_cli_pause(PAUSE_MS);
+        gs_cli_pause(pause_ms);
     }
 }
 
@@ -110,9 +111,6 @@ struct gs_sender *gs_sender_open(const char *url, const char *token, uint32_t co
                                  void *context) {
     GS_ASSERT(connections > 0);
     struct gs_sender *sender = calloc(1, sizeof *sender + connections * sizeof *sender->workers);
-    if (sender == NULL) {
-        return NULL;
-    }
     sender->run = run;
     sender->context = context;
     pthread_mutex_init(&sender->lock, NULL);
@@ -121,7 +119,7 @@ struct gs_sender *gs_sender_open(const char *url, const char *token, uint32_t co
     for (; sender->worker_count < connections; sender->worker_count++) {
         struct worker *worker = &sender->workers[sender->worker_count];
         *worker = (struct worker){.sender = sender, .connection.client = gs_http_client_new(url, token)};
-        if (worker->connection.client == NULL || pthread_create(&worker->thread, NULL, run_jobs, worker) != 0) {
+        if (pthread_create(&worker->thread, NULL, run_jobs, worker) != 0) {
             gs_sender_disconnect(&worker->connection);
             gs_sender_close(sender);
             return NULL;

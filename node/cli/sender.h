@@ -41,7 +41,7 @@ typedef void (*gs_sender_fn)(void *context, struct gs_sender_connection *connect
 
 struct gs_sender;
 
-/* Copies `url` and `token`, which may be NULL. Returns NULL when out of memory or threads. */
+/* Copies `url` and `token`, which may be NULL. Returns NULL if a thread cannot start. */
 struct gs_sender *gs_sender_open(const char *url, const char *token, uint32_t connections, gs_sender_fn run,
                                  void *context);
 /* Queues a job, which must not be NULL. Blocks while the queue is full. Every job runs exactly once. */

@@ -126,7 +126,7 @@ static int read_timeline(struct service *service, const struct gs_note_place *no
     return gs_timeline_write(notes, told, problem);
 }
 
-static int set_profile(struct service *service, const struct gs_trust *trust, struct gs_problem *problem) {
+static void set_profile(struct service *service, const struct gs_trust *trust) {
     const struct gs_serve_config *config = &service->config;
     const struct gs_profile profile = {.cluster = gs_shard_cluster(config->cluster, config->shard),
                                        .region = config->region,
@@ -134,7 +134,9 @@ static int set_profile(struct service *service, const struct gs_trust *trust, st
                                        .lineage = service->lineage,
                                        .key = service->keys.public_key,
                                        .trust = trust};
-    return service->lease != NULL ? gs_lease_set_profile(service->lease, &profile, problem) : 0;
+    if (service->lease != NULL) {
+        gs_lease_set_profile(service->lease, &profile);
+    }
 }
 
 /* Besides successors, the family has the shard that began the log, and empty regions that lack GS_SPLIT. */
@@ -159,7 +161,9 @@ static int name_links(void *context, const struct gs_note_place *notes, const st
     int error = service->config.is_single_region ? gs_own_key_bind(&service->own_key, notes->store, problem) : 0;
     error = error != 0 ? error : read_timeline(service, notes, problem);
     service->has_store_timeline = error == 0;
-    error = error != 0 ? error : set_profile(service, &service->trust, problem);
+    if (error == 0) {
+        set_profile(service, &service->trust);
+    }
     if (error != 0) {
         return error;
     }
@@ -266,7 +270,9 @@ static void reload_trust(struct service *service) {
     if (error == 0) {
         error = gs_start_check_identity(&service->config, &service->keys.public_key, &trust, &problem);
     }
-    error = error != 0 ? error : set_profile(service, &trust, &problem);
+    if (error == 0) {
+        set_profile(service, &trust);
+    }
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "trust_refused", "the trust file was not reloaded: %s", problem.detail);
         gs_trust_close(&trust);
@@ -355,7 +361,7 @@ static void on_beat(uv_timer_t *timer) {
     gs_gateway_status(gs_node_gateway(service->node), &status);
     if (!service->stopping && is_standby_without_key(service)) {
         on_failed(service, "another process runs this region, and this standby lacks its key; set GS_KEY to the "
-                           "contents of that process's main.key (docs/runbook.md, \"The key is missing\")");
+                           "contents of that process's main.key (docs/operations/runbook.md, \"The key is missing\")");
     }
     if (service->is_loading && !service->stopping) {
         finish_loading(service);
@@ -641,8 +647,10 @@ static int check_cluster(const struct gs_serve_config *config, struct gs_problem
     struct gs_shared_state state = {0};
     struct gs_problem mismatch = {0};
     const int error = gs_store_cluster_look(config->database_url, "GS_CLUSTER", config->cluster, &mismatch);
-    if (error != 0 && config->standby && gs_shared_open(config->database_url, GS_SHARED_OBSERVER, &shared) == 0 &&
-        shared != NULL) {
+    if (error != 0 && config->standby) {
+        gs_shared_open(config->database_url, GS_SHARED_OBSERVER, &shared);
+    }
+    if (shared != NULL) {
         (void)shared->methods->read_state(shared, &state, NULL);
         gs_shared_close(shared);
     }
@@ -659,7 +667,9 @@ static int run(struct service *service, struct gs_problem *problem) {
         service->lineage = settings.lineage;
         error = gs_lease_new(service->config.database_url, (uint32_t)service->config.lease_ms, &settings,
                              &service->lease, problem);
-        error = error != 0 ? error : set_profile(service, &service->trust, problem);
+        if (error == 0) {
+            set_profile(service, &service->trust);
+        }
     }
     if (error == 0) {
         error = start_node(service, problem);

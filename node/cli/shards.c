@@ -46,8 +46,8 @@ static int send_probe(struct gs_http_client *client, const char *path, struct pr
     return error;
 }
 
-static int read_layout(struct gs_http_client *client, const char *url, uint32_t timeout_s, struct gs_layout *ret_layout,
-                       struct gs_problem *problem) {
+static int read_sharding(struct gs_http_client *client, const char *url, uint32_t timeout_s,
+                         struct gs_sharding *ret_sharding, struct gs_problem *problem) {
     struct probe any;
     gs_http_client_limit(client, PROBE_S);
     int error = send_probe(client, "/health/live", &any, NULL);
@@ -59,27 +59,24 @@ static int read_layout(struct gs_http_client *client, const char *url, uint32_t 
     if (error == 0 && any.is_unavailable) {
         return gs_problem_set(problem, GS_ENOTFOUND, "", "%s responds, but no node behind it is available", url);
     }
-    struct gs_layout layout = {.count = any.count, .is_router = any.count > 0, .index = any.node.index};
+    struct gs_sharding sharding = {.count = any.count, .is_router = any.count > 0, .index = any.node.index};
     if (error == 0 && any.node.count > 1) {
         /* Only a single shard responds as itself to a request for another shard. A router may wait for a hung one. */
         struct probe other;
         gs_http_client_name_shard(client, (struct gs_shard){(any.node.index + 1) % any.node.count, any.node.count});
-        layout.is_router =
+        sharding.is_router =
             send_probe(client, "/health/live", &other, NULL) != 0 || !gs_shard_equal(other.node, any.node);
     }
     if (error == 0) {
-        *ret_layout = layout;
+        *ret_sharding = sharding;
     }
     return error;
 }
 
-int gs_layout_read(const char *url, const char *token, uint32_t timeout_s, struct gs_layout *ret_layout,
-                   struct gs_problem *problem) {
+int gs_sharding_read(const char *url, const char *token, uint32_t timeout_s, struct gs_sharding *ret_sharding,
+                     struct gs_problem *problem) {
     struct gs_http_client *client = gs_http_client_new(url, token);
-    if (client == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
-    }
-    int error = read_layout(client, url, timeout_s, ret_layout, problem);
+    int error = read_sharding(client, url, timeout_s, ret_sharding, problem);
     gs_http_client_free(client);
     return error;
 }
@@ -91,71 +88,71 @@ static void select_range(struct gs_shards *shards, uint32_t count, uint32_t firs
     shards->current = (struct gs_shard){first, count};
 }
 
-static int select_named(struct gs_shards *shards, const struct gs_layout *layout) {
+static int select_named(struct gs_shards *shards, const struct gs_sharding *sharding) {
     uint64_t index = 0;
-    if (layout->count == 0) {
+    if (sharding->count == 0) {
         return gs_cli_usage(shards->command, "%s has no shards; omit --shard", shards->url);
     }
-    if (!gs_option_number(shards->command, "shard", shards->option, 0, layout->count - 1, &index)) {
+    if (!gs_option_number(shards->command, "shard", shards->option, 0, sharding->count - 1, &index)) {
         return 2;
     }
-    if (!layout->is_router && index != layout->index) {
-        return gs_cli_usage(shards->command, "%s serves shard %u of %u, not shard %u", shards->url, layout->index,
-                            layout->count, (unsigned)index);
+    if (!sharding->is_router && index != sharding->index) {
+        return gs_cli_usage(shards->command, "%s serves shard %u of %u, not shard %u", shards->url, sharding->index,
+                            sharding->count, (unsigned)index);
     }
-    select_range(shards, layout->count, (uint32_t)index, (uint32_t)index + 1);
+    select_range(shards, sharding->count, (uint32_t)index, (uint32_t)index + 1);
     return 0;
 }
 
-int gs_shards_select_in(struct gs_shards *shards, const struct gs_layout *layout) {
+int gs_shards_select_in(struct gs_shards *shards, const struct gs_sharding *sharding) {
     if (shards->option != NULL) {
-        return select_named(shards, layout);
+        return select_named(shards, sharding);
     }
-    if (layout->count > 1 && !layout->is_router) {
+    if (sharding->count > 1 && !sharding->is_router) {
         return gs_cli_usage(
             shards->command,
             "%s serves only shard %u of %u; use the router's URL to cover all shards, or add --shard %u", shards->url,
-            layout->index, layout->count, layout->index);
+            sharding->index, sharding->count, sharding->index);
     }
-    select_range(shards, layout->count, 0, layout->count > 0 ? layout->count : 1);
+    select_range(shards, sharding->count, 0, sharding->count > 0 ? sharding->count : 1);
     return 0;
 }
 
-static int discover(const struct gs_shards *shards, struct gs_layout *ret_layout) {
+static int discover(const struct gs_shards *shards, struct gs_sharding *ret_sharding) {
     struct gs_problem problem = {0};
-    return gs_layout_read(shards->url, shards->token, TIMEOUT_S, ret_layout, &problem) != 0
+    return gs_sharding_read(shards->url, shards->token, TIMEOUT_S, ret_sharding, &problem) != 0
                ? gs_cli_fail(shards->command, "%s: %s", shards->url, problem.detail)
                : 0;
 }
 
 int gs_shards_select_all(struct gs_shards *shards) {
-    struct gs_layout layout = {0};
-    int status = discover(shards, &layout);
-    return status != 0 ? status : gs_shards_select_in(shards, &layout);
+    struct gs_sharding sharding = {0};
+    int status = discover(shards, &sharding);
+    return status != 0 ? status : gs_shards_select_in(shards, &sharding);
 }
 
 int gs_shards_select_one(struct gs_shards *shards) {
-    struct gs_layout layout = {0};
-    int status = discover(shards, &layout);
+    struct gs_sharding sharding = {0};
+    int status = discover(shards, &sharding);
     if (status != 0 || shards->option != NULL) {
-        return status != 0 ? status : select_named(shards, &layout);
+        return status != 0 ? status : select_named(shards, &sharding);
     }
-    if (layout.count > 1 && layout.is_router) {
+    if (sharding.count > 1 && sharding.is_router) {
         return gs_cli_usage(
             shards->command,
             "%s is a router, and this command works on one shard; add --shard with a number from 0 to %u", shards->url,
-            layout.count - 1);
+            sharding.count - 1);
     }
-    select_range(shards, layout.count, layout.index, layout.index + 1);
+    select_range(shards, sharding.count, sharding.index, sharding.index + 1);
     return 0;
 }
 
 int gs_shards_select_owner(struct gs_shards *shards, const char *id) {
-    struct gs_layout layout = {0};
-    int status = discover(shards, &layout);
+    struct gs_sharding sharding = {0};
+    int status = discover(shards, &sharding);
     if (status == 0) {
-        const uint32_t index = gs_shard_of(gs_slice_make(id, strlen(id)), layout.count);
-        select_range(shards, layout.count, index, index + 1);
+        const uint32_t index = gs_shard_of(gs_slice_make(id, strlen(id)), sharding.count);
+        select_range(shards, sharding.count, index, index + 1);
     }
     return status;
 }

@@ -21,16 +21,16 @@
 #define GS_SHARDS_REPEAT "it is safe to run the same command again"
 
 /* The shards that are reachable through a URL. */
-struct gs_layout {
+struct gs_sharding {
     uint32_t count; /* the number of shards in the deployment, or 0 without shards */
     bool is_router; /* every shard is reachable; otherwise only shard `index` is */
     uint32_t index;
 };
 
-/* Queries /health/live to find out which shards are reachable through `url`. Returns 0, GS_ENOMEM, GS_EIO if there is
- * no response, or GS_ENOTFOUND if a proxy responds that no node is available. */
-int gs_layout_read(const char *url, const char *token, uint32_t timeout_s, struct gs_layout *ret_layout,
-                   struct gs_problem *problem);
+/* Queries /health/live to find out which shards are reachable through `url`. Returns 0, GS_EIO if there is no response,
+ * or GS_ENOTFOUND if a proxy responds that no node is available. */
+int gs_sharding_read(const char *url, const char *token, uint32_t timeout_s, struct gs_sharding *ret_sharding,
+                     struct gs_problem *problem);
 
 /* An iterator over the shards that a command covers. The caller sets the first five members, which are borrowed, and
  * zeroes the others. */
@@ -49,9 +49,9 @@ struct gs_shards {
 
 /* Selects the shard that --shard names, or else all shards. Without --shard, a URL of a single shard is an error. */
 int gs_shards_select_all(struct gs_shards *shards);
-/* Selects the shard that --shard names, or else all shards. Unlike gs_shards_select_all, it uses a `layout` that the
- * caller already has from gs_layout_read. */
-int gs_shards_select_in(struct gs_shards *shards, const struct gs_layout *layout);
+/* Selects the shard that --shard names, or else all shards. Unlike gs_shards_select_all, it uses a `sharding` that the
+ * caller already has from gs_sharding_read. */
+int gs_shards_select_in(struct gs_shards *shards, const struct gs_sharding *sharding);
 /* Selects the shard that --shard names, or else the only shard that the URL leads to. */
 int gs_shards_select_one(struct gs_shards *shards);
 /* Selects the shard that owns an aggregate id. */

@@ -313,16 +313,16 @@ static void print_text(const struct check *check) {
 
 static int select_shards(struct check *check) {
     struct gs_shards *shards = &check->shards;
-    struct gs_layout layout = {0};
+    struct gs_sharding sharding = {0};
     struct gs_problem problem = {0};
-    if (gs_layout_read(shards->url, shards->token, TIMEOUT_S, &layout, &problem) != 0) {
+    if (gs_sharding_read(shards->url, shards->token, TIMEOUT_S, &sharding, &problem) != 0) {
         return gs_cli_fail("split", "%s: %s", shards->url, problem.detail);
     }
-    if (!gs_shard_descends((struct gs_shard){.count = check->count}, (struct gs_shard){.count = layout.count})) {
+    if (!gs_shard_descends((struct gs_shard){.count = check->count}, (struct gs_shard){.count = sharding.count})) {
         return gs_cli_usage("split", "the deployment has %u shards, so --check needs a larger multiple of %u, not %u",
-                            layout.count, layout.count, check->count);
+                            sharding.count, sharding.count, check->count);
     }
-    return layout.is_router ? gs_shards_select_in(shards, &layout) : gs_shards_select_one(shards);
+    return sharding.is_router ? gs_shards_select_in(shards, &sharding) : gs_shards_select_one(shards);
 }
 
 static int run(struct check *check, bool json) {
@@ -352,18 +352,13 @@ int gs_split_check(const struct gs_split_check_options *options) {
         return NO_REPORT;
     }
     struct check *check = calloc(1, sizeof *check);
-    int status = NO_REPORT;
-    if (check == NULL) {
-        (void)gs_cli_fail("split", "out of memory");
-    } else {
-        check->shards = shards;
-        check->pages.shards = check->other.shards = &check->shards;
-        check->count = (uint32_t)count;
-        check->events_per_shard = events;
-        status = run(check, options->json);
-        gs_cli_client_close(&check->pages);
-        gs_cli_client_close(&check->other);
-    }
+    check->shards = shards;
+    check->pages.shards = check->other.shards = &check->shards;
+    check->count = (uint32_t)count;
+    check->events_per_shard = events;
+    const int status = run(check, options->json);
+    gs_cli_client_close(&check->pages);
+    gs_cli_client_close(&check->other);
     free(check);
     return status;
 }

@@ -226,22 +226,18 @@ static uint32_t set_standbys_aside(struct gs_region_view *regions, uint32_t coun
 /* Prints the result for one cluster, or writes it into the object that is open in `json`. Returns the exit status. */
 static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms, struct gs_buffer *json) {
     struct gs_convergence convergence;
-    int error = gs_convergence_begin(&convergence, regions, count, count == 1);
+    gs_convergence_begin(&convergence, regions, count, count == 1);
     uint32_t others = set_standbys_aside(regions, count);
-    if (error == 0 && others < count) {
+    if (others < count) {
         gs_convergence_close(&convergence);
-        error = gs_convergence_begin(&convergence, regions, others, others == 1);
+        gs_convergence_begin(&convergence, regions, others, others == 1);
     }
-    error = error != 0 ? error : gs_convergence_wait(&convergence, wait_ms);
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
+    gs_convergence_wait(&convergence, wait_ms);
+    for (uint32_t i = 0; i < count; i++) {
         if (regions[i].error == 0) {
             (void)gs_region_digest(&regions[i]);
             gs_region_health(&regions[i]);
         }
-    }
-    if (error != 0) {
-        gs_convergence_close(&convergence);
-        return gs_cli_fail("status", "out of memory");
     }
     if (json != NULL) {
         write_all(regions, count, &convergence, json);
@@ -259,9 +255,9 @@ static int show(struct gs_region_view *regions, uint32_t count, uint64_t wait_ms
 /* One --url. */
 struct source {
     const char *url;
-    int error; /* of gs_layout_read. The URL then counts for every shard. */
+    int error; /* of gs_sharding_read. The URL then counts for every shard. */
     struct gs_problem problem;
-    struct gs_layout layout;
+    struct gs_sharding layout;
 };
 
 struct survey {
@@ -282,20 +278,21 @@ static int read_layouts(struct survey *survey) {
     const struct source *first = NULL;
     for (uint32_t i = 0; i < survey->count; i++) {
         struct source *source = &survey->sources[i];
-        source->error = gs_layout_read(source->url, survey->shards.token, ANSWER_S, &source->layout, &source->problem);
+        source->error =
+            gs_sharding_read(source->url, survey->shards.token, ANSWER_S, &source->layout, &source->problem);
         first = first == NULL && source->error == 0 ? source : first;
         if (source->error == 0 && source->layout.count != first->layout.count) {
             return gs_cli_fail("status", "%s has %u shards and %s has %u, so they are not regions of one deployment",
                                first->url, first->layout.count, source->url, source->layout.count);
         }
     }
-    const struct gs_layout all = {.count = first != NULL ? first->layout.count : 0, .is_router = true};
+    const struct gs_sharding all = {.count = first != NULL ? first->layout.count : 0, .is_router = true};
     survey->shards.url = first != NULL ? first->url : survey->sources[0].url;
     survey->shards.option = first != NULL ? survey->shards.option : NULL;
     return gs_shards_select_in(&survey->shards, &all);
 }
 
-/* Opens a view for each URL that serves the current shard, and returns their number, or GS_ENOMEM. */
+/* Opens a view for each URL that serves the current shard, and returns their number. */
 static int open_regions(const struct survey *survey, struct gs_region_view *regions) {
     const struct gs_shard shard = survey->shards.current;
     bool is_served = shard.count == 0;
@@ -309,9 +306,7 @@ static int open_regions(const struct survey *survey, struct gs_region_view *regi
             continue;
         }
         struct gs_region_view *region = &regions[count++];
-        if (gs_region_open(region, source->url, survey->shards.token) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_region_open(region, source->url, survey->shards.token);
         gs_http_client_limit(region->client, ANSWER_S);
         gs_http_client_name_shard(region->client, shard);
         if (source->error == GS_EIO) { /* one timeout is enough */
@@ -347,14 +342,12 @@ static int show_shard(struct survey *survey, struct gs_region_view *regions, uin
 
 static int check_shard(struct survey *survey) {
     struct gs_region_view *regions = calloc(survey->count, sizeof *regions);
-    const int count = regions != NULL ? open_regions(survey, regions) : GS_ENOMEM;
-    int status = count < 0   ? gs_cli_fail("status", "out of memory")
-                 : count > 0 ? show_shard(survey, regions, (uint32_t)count)
-                             : 0;
+    const int count = open_regions(survey, regions);
+    int status = count > 0 ? show_shard(survey, regions, (uint32_t)count) : 0;
     if (count == 0 && survey->shards.option != NULL) {
         status = gs_cli_fail("status", "no --url leads to this shard");
     }
-    for (uint32_t i = 0; regions != NULL && i < survey->count; i++) {
+    for (uint32_t i = 0; i < survey->count; i++) {
         gs_region_close(&regions[i]);
     }
     free(regions);
@@ -446,10 +439,10 @@ int gs_cli_status(int argc, char **argv) {
     survey.count = count;
     survey.wait_ms = wait_s * 1000;
     survey.json = wants_json ? &json : NULL;
-    for (uint32_t i = 0; survey.sources != NULL && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         survey.sources[i].url = urls[i];
     }
-    int status = survey.sources != NULL ? check_all(&survey) : gs_cli_fail("status", "out of memory");
+    int status = check_all(&survey);
     free(survey.sources);
     return status;
 }

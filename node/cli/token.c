@@ -48,7 +48,7 @@ static int read_secret(const struct wanted *wanted, struct gs_buffer *ret_secret
     }
     const char *stray = gs_stray_describe_secret(gs_slice_make(secret, strlen(secret)));
     gs_buffer_text(ret_secret, secret);
-    return stray == NULL ? ret_secret->failed : gs_problem_set(problem, GS_EINVAL, "", "JWT_SECRET %s", stray);
+    return stray == NULL ? 0 : gs_problem_set(problem, GS_EINVAL, "", "JWT_SECRET %s", stray);
 }
 
 /* The key to sign with; its bytes in `bytes`. */
@@ -60,7 +60,6 @@ static int read_key(const struct wanted *wanted, struct gs_buffer *bytes, struct
         error = gs_key_file_read(wanted->key_file, &pair, problem);
         if (error == 0) {
             gs_buffer_append(bytes, pair.secret_key, sizeof pair.secret_key);
-            error = bytes->failed;
         }
         sodium_memzero(&pair, sizeof pair);
         *ret_key = (struct gs_jwt_key){.algorithm = GS_JWT_EDDSA, .bytes = gs_slice_make(bytes->bytes, bytes->length)};

@@ -20,11 +20,9 @@
 
 enum { KEYS_FILE_MAX = 64 * 1024 };
 
-static int keep(struct gs_token_keys *keys, const void *bytes, size_t length, struct gs_slice *ret_slice,
-                struct gs_problem *problem) {
+static void keep(struct gs_token_keys *keys, const void *bytes, size_t length, struct gs_slice *ret_slice) {
     const void *copy = gs_arena_copy(&keys->arena, bytes, length);
     *ret_slice = gs_slice_make(copy, length);
-    return copy != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
 }
 
 void gs_secret_warn_if_readable(const char *path) {
@@ -37,7 +35,8 @@ void gs_secret_warn_if_readable(const char *path) {
 
 static int read_secret(const struct gs_serve_config *config, struct gs_token_keys *keys, struct gs_problem *problem) {
     if (config->jwt_secret != NULL) {
-        return keep(keys, config->jwt_secret, strlen(config->jwt_secret), &keys->auth.secret, problem);
+        keep(keys, config->jwt_secret, strlen(config->jwt_secret), &keys->auth.secret);
+        return 0;
     }
     if (config->jwt_secret_file == NULL) {
         return 0;
@@ -46,7 +45,7 @@ static int read_secret(const struct gs_serve_config *config, struct gs_token_key
     int error = gs_file_read_secret(config->jwt_secret_file, &secret, problem);
     if (error == 0) {
         gs_secret_warn_if_readable(config->jwt_secret_file);
-        error = keep(keys, secret.bytes, secret.length, &keys->auth.secret, problem);
+        keep(keys, secret.bytes, secret.length, &keys->auth.secret);
     }
     gs_secret_close(&secret);
     return error;
@@ -81,7 +80,7 @@ static int read_public_key(const struct gs_serve_config *config, struct gs_token
         gs_text_explain(value, problem);
     }
     if (error == 0) {
-        error = keep(keys, key.bytes, sizeof key.bytes, &keys->auth.public_key, problem);
+        keep(keys, key.bytes, sizeof key.bytes, &keys->auth.public_key);
     }
     gs_buffer_close(&text);
     return error;

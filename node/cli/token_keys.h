@@ -14,8 +14,8 @@ struct gs_token_keys {
     struct gs_jwt_key keys[GS_JWT_KEYS_MAX];
 };
 
-/* GS_EIO, GS_EINVAL, GS_ENOMEM, with the file in the detail; close it in any case. A secret that can be guessed is
- * invalid, except with --dev or without authentication. */
+/* GS_EIO, GS_EINVAL, with the file in the detail; close it in any case. A secret that can be guessed is invalid, except
+ * with --dev or without authentication. */
 int gs_token_keys_read(const struct gs_serve_config *config, struct gs_token_keys *ret_keys,
                        struct gs_problem *problem);
 /* Overwrites the secrets. */

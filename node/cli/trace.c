@@ -40,15 +40,13 @@ static struct gs_slice text_of(struct gs_slice value) {
 
 static char *copy_text(struct gs_trace *trace, struct gs_slice text) {
     char *copy = gs_arena_alloc(&trace->arena, text.length + 1);
-    if (copy != NULL) {
-        memcpy(copy, text.bytes, text.length);
-        copy[text.length] = '\0';
-    }
+    memcpy(copy, text.bytes, text.length);
+    copy[text.length] = '\0';
     return copy;
 }
 
 /* The number of an aggregate, given out at first sight. */
-static int number_of(struct reading *reading, struct gs_slice type, struct gs_slice id, uint32_t *ret_number) {
+static void number_of(struct reading *reading, struct gs_slice type, struct gs_slice id, uint32_t *ret_number) {
     struct gs_trace *trace = reading->trace;
     reading->text.length = 0;
     gs_buffer_append(&reading->text, type.bytes, type.length);
@@ -58,23 +56,16 @@ static int number_of(struct reading *reading, struct gs_slice type, struct gs_sl
     struct known_key *known = (struct known_key *)gs_table_find(&reading->keys, name);
     if (known != NULL) {
         *ret_number = known->number;
-        return 0;
+        return;
     }
-    int error = gs_array_grow(NULL, &trace->keys, trace->key_count, &trace->key_capacity, 1024, sizeof *trace->keys);
+    gs_array_grow(NULL, &trace->keys, trace->key_count, &trace->key_capacity, 1024, sizeof *trace->keys);
     known = gs_arena_alloc(&trace->arena, sizeof *known);
     void *key = gs_arena_copy(&trace->arena, name.bytes, name.length);
-    if (error != 0 || known == NULL || key == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_trace_key *keys = trace->keys;
     keys[trace->key_count] = (struct gs_trace_key){.type = copy_text(trace, type), .id = copy_text(trace, id)};
     *known = (struct known_key){.entry = {.key = gs_slice_make(key, name.length)}, .number = trace->key_count};
-    if (keys[trace->key_count].type == NULL || keys[trace->key_count].id == NULL ||
-        gs_table_insert(&reading->keys, &known->entry) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&reading->keys, &known->entry);
     *ret_number = trace->key_count++;
-    return 0;
 }
 
 /* The line's object as JSON, without the member `region`. */
@@ -117,16 +108,11 @@ static int add_event(struct reading *reading, struct gs_slice object) {
     if (gs_shard_of(id, reading->shard.count) != reading->shard.index) {
         return 0;
     }
-    int error = number_of(reading, type, id, &event.key);
+    number_of(reading, type, id, &event.key);
     reading->text.length = 0;
     write_body(object, &reading->text);
     uint8_t *body = gs_arena_copy(&trace->arena, reading->text.bytes, reading->text.length);
-    error = error != 0
-                ? error
-                : gs_array_grow(NULL, &trace->events, trace->count, &trace->capacity, 1024, sizeof *trace->events);
-    if (error != 0 || reading->text.failed != 0 || body == NULL) {
-        return wrong(reading, GS_ENOMEM, "out of memory");
-    }
+    gs_array_grow(NULL, &trace->events, trace->count, &trace->capacity, 1024, sizeof *trace->events);
     event.body = gs_slice_make(body, reading->text.length);
     trace->events[trace->count++] = event;
     return 0;
@@ -134,7 +120,7 @@ static int add_event(struct reading *reading, struct gs_slice object) {
 
 static int read_lines(gzFile file, uint32_t limit, struct reading *reading) {
     char *line = malloc(LINE_BYTES_MAX);
-    int error = line != NULL ? 0 : wrong(reading, GS_ENOMEM, "out of memory");
+    int error = 0;
     z_off_t offset = 0;
     while (error == 0 && (limit == 0 || reading->events < limit) && gzgets(file, line, LINE_BYTES_MAX) != NULL) {
         size_t length = (size_t)(gztell(file) - offset); /* not strlen: UTF-16 has zero bytes */

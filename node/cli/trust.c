@@ -77,10 +77,7 @@ static int list(const struct gs_trust *trust) {
 /* Writes the new text only if it parses. */
 static int write_checked(const struct request *request, const struct gs_buffer *text, struct gs_problem *problem) {
     struct gs_trust trust = {0};
-    int error = text->failed;
-    if (error == 0) {
-        error = gs_trust_parse((const char *)text->bytes, text->length, &trust, problem);
-    }
+    int error = gs_trust_parse((const char *)text->bytes, text->length, &trust, problem);
     gs_trust_close(&trust);
     return error != 0 ? error : gs_file_replace(request->file, text->bytes, text->length, problem);
 }
@@ -128,7 +125,7 @@ static int rotate(const struct request *request, const struct gs_trust *trust, s
         gs_buffer_text(text, text->length > 0 && text->bytes[text->length - 1] != '\n' ? "\n" : "");
         gs_buffer_append(text, line.bytes, line.length);
         gs_buffer_text(text, "\n");
-        error = line.failed != 0 ? line.failed : write_checked(request, text, problem);
+        error = write_checked(request, text, problem);
     }
     if (error == 0) {
         gs_print("%.*s\n", (int)line.length, (const char *)line.bytes);

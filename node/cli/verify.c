@@ -9,6 +9,7 @@
 #include "node/history/verify_checkpoint.h"
 #include "node/history/verify_notes.h"
 #include "node/history/verify_repair.h"
+#include "node/history/verify_rows.h"
 #include "node/store/engine.h"
 #include "node/store/store.h"
 
@@ -100,6 +101,7 @@ static int verify_reader(const char *url, struct gs_history_reader *reader, cons
         (void)reader->methods->extent(reader, &last, &indexed); /* gs_verify_run reports its error */
         gs_progress_start(&progress, "verifying", "records", last, json);
         error = gs_verify_run(&verify, &report);
+        error = error != 0 ? error : gs_verify_rows(reader, &report);
         gs_progress_finish(&progress, report.records);
     }
     reader->methods->end(reader);

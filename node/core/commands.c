@@ -35,53 +35,73 @@ int gs_commands_run(struct gs_core *core, struct gs_command *command, struct gs_
     gs_timing_lap(command->timing, GS_TIMING_QUEUE);
     if (command->deadline_mono_ms != 0 && core->mono_ms >= command->deadline_mono_ms) {
         command->error = gs_command_shed(command);
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return 0;
     }
     switch (command->kind) {
     case GS_COMMAND_WRITE:
         return gs_write_submit(core, command, update);
     case GS_COMMAND_READ:
-        return gs_metering_rejects(command) ? gs_update_answer(update, command)
-                                            : gs_metering_run(core, command, update, gs_read_command);
+        if (!gs_metering_rejects(command)) {
+            return gs_metering_run(core, command, update, gs_read_command);
+        }
+        gs_update_answer(update, command);
+        return 0;
     case GS_COMMAND_STATUS:
-        return gs_status_command(core, command, update);
+        gs_status_command(core, command, update);
+        return 0;
     case GS_COMMAND_RETIRE:
         return gs_retire_command(core, command, update);
     case GS_COMMAND_CONFIRM_DISK:
-        return gs_confirm_command(core, command, update);
+        gs_confirm_command(core, command, update);
+        return 0;
     case GS_COMMAND_DRAIN:
         return gs_drain_command(core, command, update);
     case GS_COMMAND_SUSPEND:
         return gs_suspend_command(core, command, update);
     case GS_COMMAND_QUARANTINE:
-        return gs_quarantine_command(core, command, update);
+        gs_quarantine_command(core, command, update);
+        return 0;
     case GS_COMMAND_LIST:
-        return gs_list_command(core, command, update);
+        gs_list_command(core, command, update);
+        return 0;
     case GS_COMMAND_SYNC:
-        return gs_jobs_command(core, command, update);
+        gs_jobs_command(core, command, update);
+        return 0;
     case GS_COMMAND_STABILITY:
-        return gs_stability_command(core, command, update);
+        gs_stability_command(core, command, update);
+        return 0;
     case GS_COMMAND_DIGEST:
-        return gs_digest_command(core, command, update);
+        gs_digest_command(core, command, update);
+        return 0;
     case GS_COMMAND_ORIGINS:
-        return gs_origins_command(core, command, update);
+        gs_origins_command(core, command, update);
+        return 0;
     case GS_COMMAND_HOME:
-        return gs_home_command(core, command, update);
+        gs_home_command(core, command, update);
+        return 0;
     case GS_COMMAND_FORKS:
-        return gs_forks_command(core, command, update);
+        gs_forks_command(core, command, update);
+        return 0;
     case GS_COMMAND_CONTRADICTIONS:
-        return gs_contradictions_command(core, command, update);
+        gs_contradictions_command(core, command, update);
+        return 0;
     case GS_COMMAND_INDEXES:
-        return gs_indexes_command(core, command, update);
+        gs_indexes_command(core, command, update);
+        return 0;
     case GS_COMMAND_TIMERS:
-        return gs_timers_command(core, command, update);
+        gs_timers_command(core, command, update);
+        return 0;
     case GS_COMMAND_BACKEND:
-        return gs_revisions_command(core, command, update);
+        gs_revisions_command(core, command, update);
+        return 0;
     case GS_COMMAND_CONFLICTS:
-        return gs_ledger_command(core, command, update);
+        gs_ledger_command(core, command, update);
+        return 0;
     }
     command->error = GS_EUNSUPPORTED;
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
+    return 0;
 }
 
 /* False if the work at the end of the step must come before another command: a client waits for the update, the update
@@ -163,6 +183,6 @@ int gs_commands_tick(struct gs_core *core, struct gs_update *update) {
 void gs_commands_abandon(struct gs_core *core, struct gs_update *update) {
     gs_group_fail_all(core, GS_ESHUTDOWN, update);
     gs_calls_answered(core, update);
-    (void)gs_import_answered(core, update);
+    gs_import_answered(core, update);
     gs_timers_answered(core, update);
 }

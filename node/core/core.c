@@ -31,6 +31,7 @@
 #include "node/core/peers/links.h"
 #include "node/core/peers/members.h"
 #include "node/core/peers/paths.h"
+#include "node/core/peers/push.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/peers/sync.h"
 #include "node/core/recover.h"
@@ -58,14 +59,7 @@ int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core) 
         return GS_EUNTRUSTED;
     }
     struct gs_core *core = gs_core_allocate();
-    if (core == NULL) {
-        return GS_ENOMEM;
-    }
     core->cells.empty = gs_aggregate_new(NULL);
-    if (core->cells.empty == NULL) {
-        free(core);
-        return GS_ENOMEM;
-    }
     core->config = *config;
     core->cells.packer.is_eager = config->packs_eagerly;
     gs_keep_policy_fill(&core->config.keep);
@@ -105,7 +99,8 @@ void gs_core_free(struct gs_core *core) {
 
 static int restore(struct gs_core *core, const struct gs_core_event *event) {
     if (event->restore.base != NULL) {
-        return gs_base_restore(core, event->restore.base, event->restore.position, event->restore.base_clock);
+        gs_base_restore(core, event->restore.base, event->restore.position, event->restore.base_clock);
+        return 0;
     }
     if (event->restore.staged != NULL) {
         return gs_staged_restore(core, event->restore.staged, event->restore.position);
@@ -136,7 +131,8 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_RESTORE:
         return restore(core, event);
     case GS_CORE_KEPT:
-        return gs_keep_done(core, event->kept);
+        gs_keep_done(core, event->kept);
+        return 0;
     case GS_CORE_REMEMBERED:
         gs_idempotency_handed_out(core, event->remembered);
         gs_keys_stored(core, event->remembered);
@@ -178,10 +174,12 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
         }
         return 0;
     case GS_CORE_LEAVE:
-        return gs_absent_save(core, update) != 0 || gs_copies_save(core, update) != 0 ? GS_ENOMEM
-                                                                                      : gs_members_leave(core, update);
+        gs_absent_save(core, update);
+        gs_copies_save(core, update);
+        return gs_members_leave(core, update);
     case GS_CORE_TRUNCATED:
-        return gs_truncate_done(core, event->truncated.error, event->truncated.result);
+        gs_truncate_done(core, event->truncated.error, event->truncated.result);
+        return 0;
     case GS_CORE_LOADED:
         return gs_commands_loaded(core, event, update);
     case GS_CORE_STAGED:
@@ -189,7 +187,8 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
     case GS_CORE_INSTALLED:
         return gs_bootstrap_installed(core, event->installed, update);
     case GS_CORE_HEALED:
-        return gs_damage_healed(core, event, update);
+        gs_damage_healed(core, event, update);
+        return 0;
     case GS_CORE_TICK:
         return gs_modules_tick(core, update);
     }
@@ -197,13 +196,12 @@ static int dispatch(struct gs_core *core, const struct gs_core_event *event, str
 }
 
 /* Notes of this step. Our own incarnation is written down when it begins. */
-static int hand_out_notes(struct gs_core *core, struct gs_update *update) {
-    int error = gs_core_note_self(core, update);
-    for (uint32_t i = 0; error == 0 && i < core->later.note_count; i++) {
-        error = gs_update_note(update, core->later.notes[i].name, &core->later.notes[i].bytes);
+static void hand_out_notes(struct gs_core *core, struct gs_update *update) {
+    gs_core_note_self(core, update);
+    for (uint32_t i = 0; i < core->later.note_count; i++) {
+        gs_update_note(update, core->later.notes[i].name, &core->later.notes[i].bytes);
     }
     gs_update_clear(&core->later);
-    return error;
 }
 
 /* Memory is wrong: of what this step asks for, only the commands go back. */
@@ -245,28 +243,39 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     int error = gs_volatile_expire(core, update);
     error = error != 0 ? error : gs_expiry_advance(core, may_list(core, event) ? UINT32_MAX : GS_EXPIRY_HIDE_PER_STEP);
     error = error != 0 ? error : dispatch(core, event, update);
-    error = error != 0 || core->mode.recovering ? error : gs_failure_step(core, update);
+    if (error == 0 && !core->mode.recovering) {
+        gs_failure_step(core, update);
+    }
     if (error == 0) {
         error = gs_closing_end_self(core);
     }
     if (error == 0 && !core->mode.recovering && !update->reload && !core->mode.must_reload && !core->mode.halted) {
         error = gs_expiry_declare_merge(core);
-        error = error != 0 ? error : gs_catch_up_step(core);
-        error = error != 0 ? error : gs_members_step(core, update);
-        error = error != 0 ? error : gs_paths_look(core, update);
+        if (error == 0) {
+            gs_catch_up_step(core);
+            gs_members_step(core, update);
+            gs_paths_look(core, update);
+        }
         error = error != 0 ? error : gs_jobs_step(core, update);
         error = error != 0 ? error : gs_commands_step(core, update);
         error = error != 0 ? error : gs_homes_serve(core, update);
         error = error != 0 ? error : gs_follow_step(core);
-        error = error != 0 ? error : gs_volatile_step(core, update);
+        if (error == 0) {
+            gs_volatile_step(core, update);
+        }
         error = error != 0 ? error : gs_indexes_step(core, update);
+        error = error != 0 ? error : gs_push_step(core, update);
         error = error != 0 ? error : gs_sync_feed(core, update);
-        error = error != 0 ? error : gs_paths_flush(core, update);
+        if (error == 0) {
+            gs_paths_flush(core, update);
+        }
     }
     if (error == 0 && !core->mode.recovering) {
         error = gs_erasures_step(core, update);
         error = error != 0 ? error : gs_erasures_release(core, update);
-        error = error == 0 && update->erased_count > 0 ? gs_import_strip(core) : error;
+        if (error == 0 && update->erased_count > 0) {
+            gs_import_strip(core);
+        }
     }
     gs_packing_step(core);
     error = error != 0 ? error : core->cells.packer.error;
@@ -276,18 +285,24 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = gs_draws_step(core, update);
         error = error != 0 ? error : gs_group_seal(core, update);
         error = error != 0 ? error : gs_keep_consider(core, update);
-        error = error == 0 && update->keep != NULL ? gs_unchecked_save(core, update) : error;
-        error = error == 0 && update->keep != NULL ? gs_duplicates_save(core, update) : error;
-        error = error == 0 && update->keep != NULL ? gs_expiry_list_keep(core, update) : error;
+        if (error == 0 && update->keep != NULL) {
+            gs_unchecked_save(core, update);
+            gs_duplicates_save(core, update);
+            gs_expiry_list_keep(core, update);
+        }
         error = error != 0 ? error : gs_truncate_consider(core, update);
         error = error != 0 ? error : gs_compact_consider(core);
-        error = error != 0 ? error : gs_cold_step(core, update);
-        error = error != 0 ? error : gs_old_deps_step(core, update);
+        if (error == 0) {
+            gs_cold_step(core, update);
+            error = gs_old_deps_step(core, update);
+        }
     }
     if (error == 0 && !core->mode.recovering) {
-        error = hand_out_notes(core, update);
+        hand_out_notes(core, update);
     }
-    error = error != 0 ? error : gs_idempotency_hand_out(core, update);
+    if (error == 0) {
+        gs_idempotency_hand_out(core, update);
+    }
     gs_sync_count_sends(core, update);
     if (core->mode.halted) {
         gs_group_fail_all(core, GS_ESHUTDOWN, update);
@@ -317,14 +332,13 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         update->set_aside = set_aside;
     }
     if (cuts && error == 0) {
-        error = gs_decisions_keep(core, update);
+        gs_decisions_keep(core, update);
     }
     if (cuts && error == 0 && gs_base_position(core) > 0) { /* a snapshot may replace the log */
-        error = gs_expiry_list_save(core, update);
+        gs_expiry_list_save(core, update);
     }
     gs_calls_answered(core, update);
-    int failed = gs_import_answered(core, update);
-    error = error != 0 ? error : failed;
+    gs_import_answered(core, update);
     gs_timers_answered(core, update);
     update->next_mono_ms = gs_modules_deadline(core);
     core->members->due_mono_ms = core->mode.recovering ? 0 : update->next_mono_ms;

@@ -13,7 +13,7 @@
  * Order of life: gs_core_new → NOTE (every stored note), RESTORE (what was kept, if anything) and RECOVER (every stored
  * record, in log order, or those after what was kept) → START → anything.
  *
- * Promises (G1–G4, G9 of docs/consistency.md, each checked by the simulator)
+ * Promises (G1–G4, G9 of docs/guides/consistency.md, each checked by the simulator)
  * 1. An answer to a write leaves only after STORED for the commit that holds it; so do the batch's messages to peers
  * and the view that shows it.
  * 2. Commits are numbered 1, 2, … and stored in that order. A commit's records are in an order in which they can be
@@ -79,7 +79,7 @@ struct gs_core_load {
 };
 
 /* Reads it, and blocks for as long as that takes. `ret_state` is empty, and the caller's; `ret_is_rebuilt`: it is not
- * what was kept, but was made again from the log. 0, GS_ESTORE, GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
+ * what was kept, but was made again from the log. 0, GS_ESTORE, GS_EIO, GS_ECORRUPT. */
 typedef int (*gs_core_fetch_fn)(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state,
                                 bool *ret_is_rebuilt);
 
@@ -400,7 +400,7 @@ struct gs_update {
 
 void gs_update_clear(struct gs_update *update);
 
-/* A new core, not yet started. GS_EUNTRUSTED if the trust set lacks our key, GS_ENOMEM. */
+/* A new core, not yet started. GS_EUNTRUSTED if the trust set lacks our key. */
 int gs_core_new(const struct gs_core_config *config, struct gs_core **ret_core);
 void gs_core_free(struct gs_core *core);
 
@@ -412,8 +412,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
  * caller closes `ret_staged`. */
 void gs_core_take_staged(struct gs_core *core, struct gs_staged *ret_staged);
 
-/* Another core, not started yet, knows the sync jobs of this one, as a restart would. 0 or GS_ENOMEM. */
-int gs_core_hand_on_jobs(const struct gs_core *core, struct gs_core *to);
+/* Another core, not started yet, knows the sync jobs of this one, as a restart would. */
+void gs_core_hand_on_jobs(const struct gs_core *core, struct gs_core *to);
 
 /* How many bytes of states may be in memory; beyond `spare` (at most `room`) those that were only read leave. At first
  * there is no limit. */
@@ -530,7 +530,7 @@ bool gs_core_is_catching_up(const struct gs_core *core);
 /* The number of peer addresses that could not be dialed since the start. Once it accounts for all unlinked members,
  * the catch-up does not wait for them. */
 void gs_core_set_unreachable(struct gs_core *core, uint32_t addresses);
-/* What every live member has applied, by the applied log alone; the caller closes `ret_vector`. 0 or GS_ENOMEM. */
+/* What every live member has applied, by the applied log alone; the caller closes `ret_vector`. */
 int gs_core_stable(const struct gs_core *core, struct gs_vector *ret_vector);
 /* True if the log has closed the origin: `ret_final` is the last seq of it that is ever taken. */
 bool gs_core_closed(const struct gs_core *core, const gs_origin *origin, uint64_t *ret_final);

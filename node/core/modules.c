@@ -17,8 +17,6 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
-#include "node/core/forks/lost_copies.h"
-#include "node/core/forks/merge.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
@@ -27,11 +25,13 @@
 #include "node/core/jobs/damage_wait.h"
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
+#include "node/core/log/beat.h"
 #include "node/core/log/congestion.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
-#include "node/core/log/sharing.h"
 #include "node/core/log/truncate.h"
+#include "node/core/lost/lost_copies.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/credit.h"
@@ -95,7 +95,7 @@ static const struct module modules[] = {
     {.close = gs_batch_cache_close},
     {.tick = gs_decisions_tick, .close = gs_decisions_close},
     {.tick = gs_erasures_tick, .close = gs_erasures_close},
-    {.tick = gs_merge_tick, .deadline = gs_merge_deadline},
+    {.tick = gs_merge_tick, .deadline = gs_merge_deadline, .close = gs_merge_close},
     {.tick = gs_import_tick, .deadline = gs_import_deadline, .close = gs_import_close},
     {.tick = gs_lost_copies_tick, .close = gs_lost_copies_close},
     {.deadline = gs_jobs_deadline, .close = gs_jobs_close},
@@ -129,7 +129,7 @@ static const struct module modules[] = {
     {.deadline = gs_confirmations_deadline, .close = gs_confirmations_close},
     {.tick = gs_copies_tick, .close = gs_copies_close},
     {.close = gs_calls_close},
-    {.deadline = gs_sharing_deadline, .close = gs_groups_close},
+    {.deadline = gs_beat_deadline, .close = gs_groups_close},
     {.deadline = gs_keep_deadline, .close = gs_keep_close},
     {.deadline = gs_truncate_deadline, .close = gs_base_state_close},
     {.deadline = gs_compact_deadline},

@@ -9,7 +9,6 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/forks.h"
-#include "node/core/forks/lost_copies.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/identity/evidence.h"
 #include "node/core/identity/incarnation.h"
@@ -17,6 +16,7 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
 #include "node/core/log/checkpoint.h"
+#include "node/core/lost/lost_copies.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
@@ -84,7 +84,7 @@ static int apply_recovered(struct gs_core *core, struct gs_origin_state *origin,
     }
     if (error == 0) {
         gs_ack_note_replayed(core, head, events);
-        error = gs_decisions_note(core, head, events);
+        gs_decisions_note(core, head, events);
     }
     gs_arena_close(&arena);
     return error;
@@ -95,12 +95,16 @@ static int recover_change(struct gs_core *core, struct gs_cell *cell, const stru
     bool is_postponed = false;
     int error = gs_redo_postpone(core, cell, event, delta, &is_postponed);
     if (is_postponed) {
-        return gs_cell_note_postponed(core, cell, event, delta);
+        gs_cell_note_postponed(core, cell, event, delta);
+        return 0;
     }
     error = error != 0 ? error : gs_checkpoint_load_state(core, cell);
     error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
     const bool expires = gs_event_type_has(event->event_type, GS_EVENTS_EXPIRE);
-    return error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
+    if (error == 0 && expires) {
+        gs_expiry_hide_rights(core, cell);
+    }
+    return error;
 }
 
 /* A record that the checkpoint knows already: only the aggregates whose kept state does not have it learn of it. */
@@ -250,10 +254,12 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
         return gs_dismissal_recover(core, bytes);
     }
     if (strcmp(name, GS_NOTE_MEMBERS) == 0) {
-        return gs_members_note(core, bytes);
+        gs_members_note(core, bytes);
+        return 0;
     }
     if (strcmp(name, GS_NOTE_VERDICTS) == 0) {
-        return gs_judging_restore(&core->rules->judging, bytes);
+        gs_judging_restore(&core->rules->judging, bytes);
+        return 0;
     }
     if (strcmp(name, GS_NOTE_ROLLBACKS) == 0) {
         return gs_unchecked_restore(core, bytes);
@@ -262,10 +268,12 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
         return gs_duplicates_restore(core, bytes);
     }
     if (strcmp(name, GS_NOTE_TIMER_CRASHES) == 0) {
-        return gs_timer_crashes_restore(core, bytes);
+        gs_timer_crashes_restore(core, bytes);
+        return 0;
     }
     if (strcmp(name, GS_NOTE_LOST_DISMISSALS) == 0) {
-        return gs_lost_copies_recover(core, bytes);
+        gs_lost_copies_recover(core, bytes);
+        return 0;
     }
     if (strncmp(name, GS_NOTE_LOST_MARKS, strlen(GS_NOTE_LOST_MARKS)) == 0) {
         return gs_lost_copies_recover_marks(core, bytes);
@@ -273,9 +281,11 @@ int gs_core_note(struct gs_core *core, const char *name, struct gs_slice bytes) 
     int error = gs_forks_recover(core, name, bytes);
     error = error != 0 ? error : gs_decision_recover(core, name, bytes);
     error = error != 0 ? error : gs_import_recover(core, name, bytes);
-    error = error != 0 ? error : gs_erasures_recover(core, name, bytes);
-    error = error != 0 ? error : gs_expiry_list_recover(core, name, bytes);
-    error = error != 0 ? error : gs_jobs_note(core, name, bytes);
+    if (error == 0) {
+        gs_erasures_recover(core, name, bytes);
+        gs_jobs_note(core, name, bytes);
+        error = gs_expiry_list_recover(core, name, bytes);
+    }
     return error != 0 ? error : gs_held_recover(core, name, bytes);
 }
 
@@ -284,15 +294,15 @@ static bool is_named(const gs_instance *machine) {
     return !gs_instance_equal(machine, &nameless);
 }
 
-int gs_core_note_self(struct gs_core *core, struct gs_update *update) {
+void gs_core_note_self(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer bytes = {0};
     if (!core->incarnation->must_note) {
-        return 0;
+        return;
     }
     core->incarnation->must_note = false;
     gs_buffer_append(&bytes, core->origins.self->incarnation.bytes, GS_INCARNATION_SIZE);
     gs_buffer_append(&bytes, core->config.machine.bytes, is_named(&core->config.machine) ? GS_INSTANCE_SIZE : 0);
-    return gs_update_note(update, GS_NOTE_SELF, &bytes);
+    gs_update_note(update, GS_NOTE_SELF, &bytes);
 }
 
 /* True if the other regions end the incarnation, whatever the evidence says about the log. */
@@ -304,8 +314,8 @@ static bool is_ending(const struct gs_core *core) {
 static int begin_anew(struct gs_core *core, enum gs_verdict verdict) {
     const bool lost = core->config.lost.seq > 0;
     const gs_incarnation *lacking = gs_evidence_find_loss(core);
-    if (!lost && verdict == GS_VERDICT_CONFIRMABLE && !is_ending(core) && gs_confirm_remember(core) != 0) {
-        return GS_ENOMEM;
+    if (!lost && verdict == GS_VERDICT_CONFIRMABLE && !is_ending(core)) {
+        gs_confirm_remember(core);
     }
     if (lacking != NULL) {
         gs_start_note_incarnation(core, lacking);
@@ -341,22 +351,17 @@ int gs_core_start(struct gs_core *core) {
     error = error == 0 ? gs_checkpoint_verify(core) : error;
     error = error == 0 ? gs_base_check_heads(core) : error;
     if (error == 0) {
-        error = gs_vector_copy(&core->log.stored, &core->origins.applied);
+        gs_vector_copy(&core->log.stored, &core->origins.applied);
+        gs_digest_start(core);
+        gs_expiry_list_review(core);
+        error = gs_members_start(core);
     }
-    if (error == 0) {
-        error = gs_digest_start(core);
-    }
-    error = error != 0 ? error : gs_expiry_list_review(core);
-    error = error != 0 ? error : gs_members_start(core);
     if (error != 0) {
         return error;
     }
-    error = gs_decisions_start(core);
-    error = error != 0 ? error : gs_held_start(core);
-    error = error != 0 ? error : gs_lost_copies_start(core);
-    if (error != 0) {
-        return error;
-    }
+    gs_decisions_start(core);
+    gs_held_start(core);
+    gs_lost_copies_start(core);
     find_self(core);
     const enum gs_verdict verdict = gs_evidence_weigh(core);
     core->start->is_witnessed = verdict == GS_VERDICT_COMPLETE || verdict == GS_VERDICT_LIKELY;

@@ -13,8 +13,8 @@ struct gs_update;
 #define GS_NOTE_SELF "self"
 
 /* Adds to `update` a write of GS_NOTE_SELF, the metadata file that names this node's incarnation, if that file is out
- * of date. Returns 0 or GS_ENOMEM. */
-int gs_core_note_self(struct gs_core *core, struct gs_update *update);
+ * of date. */
+void gs_core_note_self(struct gs_core *core, struct gs_update *update);
 
 int gs_core_recover(struct gs_core *core, struct gs_slice record);
 int gs_core_start(struct gs_core *core);

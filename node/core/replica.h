@@ -81,10 +81,14 @@ struct gs_core {
     struct gs_forms *forms;
     struct gs_keepers *keepers;
 
-    /* These fields track the verification and repair of the replica (forks/, snapshot/, compare/, jobs/). */
+    /* These fields track the verification and repair of the replica (forks/, merge/, lost/, snapshot/, compare/,
+     * jobs/). */
     struct gs_forks *forks;
     struct gs_decisions *decisions;
     struct gs_import *import;
+    struct gs_merge *merge;
+    struct gs_lost_marks *lost_marks;
+    struct gs_lost_copies *lost_copies;
     struct gs_bootstrap *bootstrap;
     struct gs_left_behind *left_behind;
     struct gs_compares *compares;

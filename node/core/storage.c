@@ -4,9 +4,6 @@
 
 struct gs_core *gs_core_allocate(void) {
     struct gs_core_storage *storage = calloc(1, sizeof *storage);
-    if (storage == NULL) {
-        return NULL;
-    }
     struct gs_core *core = &storage->core;
     core->start = &storage->start;
     core->catch_up = &storage->catch_up;
@@ -49,6 +46,9 @@ struct gs_core *gs_core_allocate(void) {
     core->forks = &storage->forks;
     core->decisions = &storage->decisions;
     core->import = &storage->import;
+    core->merge = &storage->merge;
+    core->lost_marks = &storage->lost_marks;
+    core->lost_copies = &storage->lost_copies;
     core->bootstrap = &storage->bootstrap;
     core->left_behind = &storage->left_behind;
     core->compares = &storage->compares;

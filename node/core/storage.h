@@ -11,11 +11,14 @@
 #include "node/core/digest/private.h"
 #include "node/core/drain/private.h"
 #include "node/core/forks/private.h"
+#include "node/core/forks/removed_events.h"
 #include "node/core/home/private.h"
 #include "node/core/identity/private.h"
 #include "node/core/index/private.h"
 #include "node/core/jobs/private.h"
 #include "node/core/log/private.h"
+#include "node/core/lost/private.h"
+#include "node/core/merge/private.h"
 #include "node/core/peers/private.h"
 #include "node/core/receive/private.h"
 #include "node/core/replica.h"
@@ -71,6 +74,9 @@ struct gs_core_storage {
     struct gs_forks forks;
     struct gs_decisions decisions;
     struct gs_import import;
+    struct gs_merge merge;
+    struct gs_lost_marks lost_marks;
+    struct gs_lost_copies lost_copies;
     struct gs_bootstrap bootstrap;
     struct gs_left_behind left_behind;
     struct gs_compares compares;
@@ -78,7 +84,7 @@ struct gs_core_storage {
     struct gs_damage_wait damage;
 };
 
-/* Returns a core whose modules have zeroed state, or NULL when out of memory. The caller passes it to free(). */
+/* Returns a core whose modules have zeroed state. The caller passes it to free(). */
 struct gs_core *gs_core_allocate(void);
 
 #endif

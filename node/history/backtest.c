@@ -70,7 +70,7 @@ static int make_state(struct walk *walk, const struct gs_event_change *change, s
     }
     if (version <= 1) {
         *ret_state = gs_aggregate_new(NULL);
-        return *ret_state == NULL ? GS_ENOMEM : 0;
+        return 0;
     }
     point.version = version - 1;
     error = gs_past_rebuild(&walk->past, change->aggregate_type, change->aggregate_id, &point, &state, walk->problem);
@@ -89,16 +89,10 @@ static int obtain(struct walk *walk, const struct gs_event_change *change, bool 
         return error == GS_EGONE ? 0 : error;
     }
     struct aggregate *aggregate = calloc(1, sizeof *aggregate + id.length);
-    if (aggregate != NULL) {
-        memcpy(aggregate->key, id.bytes, id.length);
-        aggregate->entry.key = gs_slice_make(aggregate->key, id.length);
-        aggregate->state = state;
-    }
-    if (aggregate == NULL || gs_table_insert(&walk->aggregates, &aggregate->entry) != 0) {
-        gs_aggregate_free(state);
-        free(aggregate);
-        return GS_ENOMEM;
-    }
+    memcpy(aggregate->key, id.bytes, id.length);
+    aggregate->entry.key = gs_slice_make(aggregate->key, id.length);
+    aggregate->state = state;
+    gs_table_insert(&walk->aggregates, &aggregate->entry);
     walk->bytes += sizeof *aggregate + id.length + gs_aggregate_bytes(state);
     *ret_aggregate = aggregate;
     return 0;
@@ -141,10 +135,8 @@ static int ask_script(struct walk *walk, const struct gs_aggregate *state, const
         return error;
     }
     const char *detail = gs_arena_copy(violations->arena, cause.detail, strlen(cause.detail) + 1);
-    if (detail == NULL || gs_arena_grow(violations->arena, &violations->items, violations->count, &violations->capacity,
-                                        4, sizeof *violations->items) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(violations->arena, &violations->items, violations->count, &violations->capacity, 4,
+                  sizeof *violations->items);
     violations->items[violations->count++] = (struct gs_violation){.rule = "check", .detail = detail};
     return 0;
 }
@@ -163,61 +155,52 @@ static int take_change(struct walk *walk, const struct gs_event *event, const st
     }
     if (error == 0 && inside && aggregate != NULL && !own && !change->delta.erases) {
         struct asker asker = {.walk = walk, .id = change->aggregate_id, .now_ms = ms};
-        error = gs_schema_judge(&backtest->rules->schema, aggregate->state, &change->delta, tell_gained, &asker,
-                                &outcome->violations);
-        if (error == 0 && walk->script != NULL) {
+        gs_schema_judge(&backtest->rules->schema, aggregate->state, &change->delta, tell_gained, &asker,
+                        &outcome->violations);
+        if (walk->script != NULL) {
             error = ask_script(walk, aggregate->state, event, change, &outcome->violations);
         }
     }
     if (error == 0 && backtest->rules->counts_gains && ms >= walk->gains_ms) {
-        error = gs_gains_note(&walk->gains, &backtest->rules->schema, change->aggregate_id,
-                              (struct gs_gain_source){event->event_type, event->actor}, &change->delta);
+        gs_gains_note(&walk->gains, &backtest->rules->schema, change->aggregate_id,
+                      (struct gs_gain_source){event->event_type, event->actor}, &change->delta);
     }
     if (error == 0 && aggregate != NULL) {
         size_t before = gs_aggregate_bytes(aggregate->state);
-        error = gs_aggregate_apply(aggregate->state, &change->delta);
+        gs_aggregate_apply(aggregate->state, &change->delta);
         walk->bytes += gs_aggregate_bytes(aggregate->state) - before;
     }
     return error != 0 ? error : check_memory(walk);
 }
 
-static int count_actor(struct walk *walk, const struct gs_event *event) {
+static void count_actor(struct walk *walk, const struct gs_event *event) {
     const struct gs_slice name = gs_event_cursor_actor(&walk->cursor);
     struct gs_backtest_actor *actor = (struct gs_backtest_actor *)gs_table_find(&walk->actors, name);
     if (actor == NULL) {
         actor = gs_arena_alloc(&walk->backtest->arena, sizeof *actor);
         const void *copy = gs_arena_copy(&walk->backtest->arena, name.bytes, name.length);
-        if (actor == NULL || copy == NULL) {
-            return GS_ENOMEM;
-        }
         *actor = (struct gs_backtest_actor){.entry.key = gs_slice_make(copy, name.length), .clock = event->clock};
         walk->bytes += sizeof *actor + name.length;
-        if (gs_table_insert(&walk->actors, &actor->entry) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_table_insert(&walk->actors, &actor->entry);
     }
     actor->violation_count++;
-    return 0;
 }
 
-static int add_found(struct walk *walk, const struct gs_violations *violations) {
+static void add_found(struct walk *walk, const struct gs_violations *violations) {
     struct gs_backtest *backtest = walk->backtest;
     struct gs_buffer json = {0};
     if (backtest->found_count >= backtest->limit || walk->found_bytes > GS_BACKTEST_FOUND_BYTES_MAX) {
-        return 0;
+        return;
     }
     gs_render_violations(violations, &json);
-    const void *copy = json.failed != 0 ? NULL : gs_arena_copy(&backtest->arena, json.bytes, json.length);
+    const void *copy = gs_arena_copy(&backtest->arena, json.bytes, json.length);
     struct gs_backtest_found found = {
         .position = walk->position, .event = walk->cursor.number, .violations = gs_slice_make(copy, json.length)};
     gs_buffer_close(&json);
-    if (copy == NULL || gs_arena_grow(&backtest->arena, &backtest->found, backtest->found_count,
-                                      &backtest->found_capacity, 16, sizeof found) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&backtest->arena, &backtest->found, backtest->found_count, &backtest->found_capacity, 16,
+                  sizeof found);
     walk->found_bytes += found.violations.length;
     backtest->found[backtest->found_count++] = found;
-    return 0;
 }
 
 static int take_event(struct walk *walk) {
@@ -238,8 +221,8 @@ static int take_event(struct walk *walk) {
     }
     if (error == 0 && outcome.violations.count > 0) {
         atomic_fetch_add(&backtest->violation_count, 1);
-        error = count_actor(walk, event);
-        error = error != 0 ? error : add_found(walk, &outcome.violations);
+        count_actor(walk, event);
+        add_found(walk, &outcome.violations);
     }
     gs_arena_close(&arena);
     return error;
@@ -353,18 +336,14 @@ static int order_actors(const void *a, const void *b) {
                : gs_slice_compare(x->entry.key, y->entry.key);
 }
 
-static int list_actors(struct walk *walk) {
+static void list_actors(struct walk *walk) {
     struct gs_backtest *backtest = walk->backtest;
     backtest->actors = gs_arena_alloc(&backtest->arena, (walk->actors.count + 1) * sizeof *backtest->actors);
-    if (backtest->actors == NULL) {
-        return GS_ENOMEM;
-    }
     for (struct gs_table_entry *it = gs_table_next(&walk->actors, NULL); it != NULL;
          it = gs_table_next(&walk->actors, it)) {
         backtest->actors[backtest->actor_count++] = (struct gs_backtest_actor *)it;
     }
     qsort(backtest->actors, backtest->actor_count, sizeof *backtest->actors, order_actors);
-    return 0;
 }
 
 static void close_walk(struct walk *walk) {
@@ -399,8 +378,7 @@ static int compile(struct walk *walk) {
     int error = backtest->scripts->open(NULL, &walk->scripts);
     error =
         error != 0 ? error : backtest->scripts->compile(walk->scripts, backtest->rules->check, &walk->script, &cause);
-    return error == 0 || error == GS_ENOMEM ? error
-                                            : gs_problem_set(walk->problem, error, "/schema/check", "%s", cause.detail);
+    return error == 0 ? error : gs_problem_set(walk->problem, error, "/schema/check", "%s", cause.detail);
 }
 
 int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem) {
@@ -412,10 +390,12 @@ int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem) {
                                  .defers_versions = true};
     walk.cursor = (struct gs_event_cursor){.past = &walk.past, .problem = problem};
     *problem = (struct gs_problem){0};
-    walk.past.records = calloc(1, sizeof *walk.past.records); /* This cache is optional. */
+    walk.past.records = calloc(1, sizeof *walk.past.records);
     int error = compile(&walk);
     error = error != 0 ? error : walk_all(&walk);
-    error = error != 0 ? error : list_actors(&walk);
+    if (error == 0) {
+        list_actors(&walk);
+    }
     close_walk(&walk);
     return error == 0 || problem->code == error ? error
                                                 : gs_problem_set(problem, error, NULL, "%s", gs_error_message(error));

@@ -69,8 +69,8 @@ struct gs_backtest {
 };
 
 /* Runs the backtest. Returns 0, GS_ESHUTDOWN (canceled), GS_EINVAL ("/schema/check" does not compile), GS_ETOOBIG
- * (GS_BACKTEST_BYTES_MAX), GS_EGONE (`since_ms` precedes the retained history), GS_ECORRUPT, GS_EOVERLOADED, GS_ESTORE,
- * GS_EIO or GS_ENOMEM. `problem` gives the cause and a remedy. */
+ * (GS_BACKTEST_BYTES_MAX), GS_EGONE (`since_ms` precedes the retained history), GS_ECORRUPT, GS_EOVERLOADED, GS_ESTORE
+ * or GS_EIO. `problem` gives the cause and a remedy. */
 int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem);
 void gs_backtest_close(struct gs_backtest *backtest);
 

@@ -16,7 +16,7 @@ static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_recor
     if (error == 0) {
         error = gs_record_attach(ret_record, *ret_events, ret_head->count);
     }
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erased,
@@ -70,7 +70,6 @@ int gs_erase_subjects_from_records(struct gs_buffer *records, struct gs_erased *
     }
     if (pending != records->bytes) {
         gs_buffer_append(&result, pending, records->length - (size_t)(pending - records->bytes));
-        error = error != 0 ? error : result.failed;
     }
     if (error == 0 && result.length > 0) {
         gs_buffer_close(records);
@@ -92,8 +91,9 @@ static int strip_note(void *context, const char *name, struct gs_slice bytes) {
     const struct stripping *stripping = context;
     struct gs_buffer stripped = {0};
     bool changed = false;
-    int error = gs_cut_note_strip(bytes, stripping->strip, stripping->context, &stripped, &changed);
-    if (error == 0 && changed) {
+    gs_cut_note_strip(bytes, stripping->strip, stripping->context, &stripped, &changed);
+    int error = 0;
+    if (changed) {
         error = gs_note_place_put(&(struct gs_note_place){.store = stripping->store}, name,
                                   gs_slice_make(stripped.bytes, stripped.length));
     }

@@ -16,7 +16,7 @@ struct gs_erase_visitor {
 };
 
 /* If a record has data that `erased` hides as that of an erased subject, appends the same record without it to
- * `ret_record`. `visitor`, which may be NULL, receives each event of such a subject. GS_ECORRUPT, GS_ENOMEM. */
+ * `ret_record`. `visitor`, which may be NULL, receives each event of such a subject. GS_ECORRUPT. */
 int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erased,
                                   const struct gs_erase_visitor *visitor, struct gs_buffer *ret_record);
 

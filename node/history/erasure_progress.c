@@ -30,7 +30,7 @@ static int load(struct gs_history_reader *reader, uint64_t position, struct stor
     error = error != 0 ? error : gs_batch_decode(&head, &stored->arena, &stored->events);
     error = error != 0 ? error : gs_record_attach(&record, stored->events, head.count);
     stored->count = error == 0 ? head.count : 0;
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 static void count_event(const struct gs_event *event, struct gs_slice type, struct gs_slice id,

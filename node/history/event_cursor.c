@@ -27,8 +27,7 @@ static int load(struct gs_event_cursor *cursor, uint64_t position) {
         return gs_past_records_get(cursor->past, cursor->cache, position, &cursor->record, cursor->problem);
     }
     cursor->record = cursor->record != NULL ? cursor->record : calloc(1, sizeof *cursor->record);
-    return cursor->record != NULL ? gs_past_record_load(cursor->past, position, cursor->record, cursor->problem)
-                                  : GS_ENOMEM;
+    return gs_past_record_load(cursor->past, position, cursor->record, cursor->problem);
 }
 
 static void set_event(struct gs_event_cursor *cursor, uint64_t number) {
@@ -48,7 +47,22 @@ static int report_mismatch(struct gs_event_cursor *cursor) {
     return GS_ECORRUPT;
 }
 
+/* A second event of the same record loads all of them. */
+static void narrow(struct gs_event_cursor *cursor, uint64_t position, uint32_t number) {
+    GS_ASSERT(cursor->cache == NULL);
+    struct gs_past_record *record = cursor->record =
+        cursor->record != NULL ? cursor->record : calloc(1, sizeof *record);
+    if (record->position != position) {
+        record->only = number + 1;
+    } else if (record->only != 0 && record->only != number + 1) {
+        record->position = record->only = 0;
+    }
+}
+
 int gs_event_cursor_seek(struct gs_event_cursor *cursor, uint64_t position, uint32_t number) {
+    if (cursor->is_sparse) {
+        narrow(cursor, position, number);
+    }
     const int error = load(cursor, position);
     if (error != 0 || number >= cursor->record->head.count) {
         return error != 0 ? error : report_mismatch(cursor);
@@ -63,6 +77,7 @@ static bool has_event(const struct gs_batch_head *head, const gs_origin *origin,
 
 int gs_event_cursor_find(struct gs_event_cursor *cursor, const gs_origin *origin, uint64_t seq) {
     /* A shared cache can outlive the read transaction, so it does not prove that the log still has a record. */
+    GS_ASSERT(!cursor->is_sparse);
     struct gs_located found = {0};
     int error = 0;
     if (cursor->cache == NULL && cursor->event != NULL && has_event(&cursor->record->head, origin, seq)) {
@@ -145,6 +160,7 @@ static int scan_record(struct gs_event_cursor *cursor, const struct gs_event_sca
 int gs_event_cursor_next(struct gs_event_cursor *cursor, struct gs_event_scan *scan, uint64_t *position,
                          uint64_t *number) {
     const bool back = scan->is_descending;
+    GS_ASSERT(!cursor->is_sparse);
     GS_ASSERT(!back || (scan->last > 0 && scan->type.length == 0));
     int result = 0;
     while (result == 0 && (back ? *position >= scan->last : *position <= scan->last)) {

@@ -8,8 +8,8 @@
  * 3. Retention. A move to a removed event fails with GS_ENOTFOUND, and never returns a neighbor. A scan skips the
  *    records that retention has removed, and reports any other missing record as damage.
  *
- * Every move can also fail with GS_ECORRUPT, GS_EIO, GS_ESTORE or GS_ENOMEM. After a failure, there is no current
- * event. The current event is valid until the cursor moves or closes, or until another cursor uses the same cache. */
+ * Every move can also fail with GS_ECORRUPT, GS_EIO or GS_ESTORE. After a failure, there is no current event. The
+ * current event is valid until the cursor moves or closes, or until another cursor uses the same cache. */
 #ifndef GS_NODE_HISTORY_EVENT_CURSOR_H
 #define GS_NODE_HISTORY_EVENT_CURSOR_H
 
@@ -22,6 +22,9 @@ struct gs_event_cursor {
     struct gs_past_records *cache; /* shared decoded records; if NULL, the cursor owns one record */
     struct gs_problem *problem;    /* NULL, or receives the description of damage */
     bool publishes;                /* it shows the operations that add up to the state (published_ops.h) */
+    bool omits_ops;                /* the JSON has an empty list in place of the operations */
+    /* It usually visits one event of a record, and decodes only that. It has no cache, and can only seek or visit. */
+    bool is_sparse;
 
     const struct gs_event *event;         /* the current event, or NULL */
     const struct gs_event_change *change; /* its selected change, or NULL */

@@ -1,4 +1,5 @@
 #include "node/history/event_cursor.h"
+#include "node/history/event_rows.h"
 #include "node/history/index_check.h"
 
 #include "node/base/assertion.h"
@@ -12,6 +13,8 @@
 #include <globalstate/once.h>
 #include <globalstate/purge.h>
 #include <globalstate/timers.h>
+
+#include <stdlib.h>
 
 void gs_past_event_id_write(const gs_origin *origin, uint64_t seq, struct gs_buffer *out) {
     gs_buffer_hex(out, origin->bytes, GS_ORIGIN_SIZE);
@@ -64,6 +67,11 @@ static const char *signature_status(const struct gs_past *past, struct gs_past_r
         }
     }
     return record->signature;
+}
+
+static int compare_pairs(const void *a, const void *b) {
+    const struct gs_version_pair *left = a, *right = b;
+    return (left->origin > right->origin) - (left->origin < right->origin);
 }
 
 static int write_clock(const struct gs_past *past, const struct gs_version_vector *vector, struct gs_buffer *out) {
@@ -145,6 +153,9 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
     struct gs_version_vector vector = {0};
     uint64_t version = 0;
     int error = gs_event_cursor_version(cursor, change, &version, &vector);
+    if (vector.count > 1) { /* into the order that the event's row has */
+        qsort(vector.pairs, vector.count, sizeof *vector.pairs, compare_pairs);
+    }
     if (error == 0) {
         gs_json_slice(out, "aggregateType", change->aggregate_type);
         gs_json_slice(out, "aggregateId", change->aggregate_id);
@@ -158,7 +169,7 @@ static int write_change(const struct gs_event_cursor *cursor, const struct gs_ev
     if (error == 0 && ops != NO_OPS) {
         gs_json_name(out, "ops");
         static const struct gs_delta none;
-        bool hidden = false;
+        bool hidden = cursor->omits_ops;
         for (uint32_t i = 0; i < change->delta.count && !hidden; i++) {
             hidden = gs_past_quotes_erased(past, change->aggregate_type, change->delta.changes[i].value);
         }
@@ -261,6 +272,58 @@ static uint32_t count_shown(const struct gs_event *event, const struct gs_past_f
     return count;
 }
 
+static void begin_event(const struct gs_past *past, const gs_origin *origin, uint64_t seq, struct gs_slice event_type,
+                        struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    gs_json_open_text(out, "eventId");
+    gs_past_shown_id_write(past, origin, seq, out);
+    gs_json_close_text(out);
+    gs_json_slice(out, "eventType", event_type);
+}
+
+static void write_author(const struct gs_past *past, const gs_origin *origin, const struct gs_event *event,
+                         struct gs_buffer *out) {
+    struct gs_namer namer = gs_past_namer(past);
+    gs_json_open_text(out, "region");
+    namer.write(namer.context, origin, out);
+    gs_json_close_text(out);
+    gs_json_uint(out, "seq", event->seq);
+    gs_json_clock(out, "timestamp", event->clock);
+    gs_json_slice(out, "actor", event->actor);
+}
+
+static void end_event(const char *signature, uint64_t position, struct gs_buffer *out) {
+    gs_json_text(out, "signature", signature);
+    gs_json_uint(out, "position", position);
+    gs_json_end_object(out);
+}
+
+int gs_event_row_write(const struct gs_past *past, const struct gs_event_row *row, bool omits_ops,
+                       struct gs_buffer *out) {
+    gs_origin origin;
+    int error = past->reader->methods->origin(past->reader, row->origin, &origin);
+    if (error != 0) {
+        return error == GS_ENOTFOUND || error == GS_ECORRUPT ? gs_index_note_damage(past->reader) : error;
+    }
+    begin_event(past, &origin, row->seq, row->event_type, out);
+    gs_json_slice(out, "aggregateType", row->type);
+    gs_json_slice(out, "aggregateId", row->id);
+    gs_json_uint(out, "version", row->entry.version);
+    error = write_clock(past, &row->vector, out);
+    gs_json_raw(out, "ops", omits_ops ? gs_slice_make("[]", 2) : row->ops);
+    write_author(past, &origin, &(struct gs_event){.seq = row->seq, .clock = row->entry.clock, .actor = row->actor},
+                 out);
+    gs_json_raw(out, "data", row->data.length > 0 ? row->data : gs_slice_make("{}", 2));
+    if (row->metadata.length > 0) {
+        gs_json_raw(out, "metadata", row->metadata);
+    }
+    const char *signature = gs_past_origin(past, &origin) != NULL ? "valid" : "unknown_key";
+    if (error == 0) {
+        end_event(signature, row->entry.position, out);
+    }
+    return error;
+}
+
 int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_past_filter *filter,
                           struct gs_buffer *out, bool *ret_shown) {
     GS_ASSERT(cursor->event != NULL);
@@ -274,31 +337,19 @@ int gs_event_cursor_write(const struct gs_event_cursor *cursor, const struct gs_
     if (!is_shown) {
         return 0;
     }
-    gs_json_object(out, NULL);
-    gs_json_open_text(out, "eventId");
-    gs_past_shown_id_write(past, &record->head.origin, event->seq, out);
-    gs_json_close_text(out);
-    gs_json_slice(out, "eventType", event->event_type);
+    begin_event(past, &record->head.origin, event->seq, event->event_type, out);
     const struct gs_event_change *only = event->change_count == 1 ? event->changes : cursor->change;
     int error = only != NULL ? write_one(cursor, only, filter, out) : write_several(cursor, filter, out);
     if (error != 0) {
         return error;
     }
-    struct gs_namer namer = gs_past_namer(past);
-    gs_json_open_text(out, "region");
-    namer.write(namer.context, &record->head.origin, out);
-    gs_json_close_text(out);
-    gs_json_uint(out, "seq", event->seq);
-    gs_json_clock(out, "timestamp", event->clock);
-    gs_json_slice(out, "actor", event->actor);
+    write_author(past, &record->head.origin, event, out);
     if (withholds_data(filter, event)) {
         gs_render_event_data(&(struct gs_event){0}, out);
         gs_json_bool(out, "dataWithheld", true);
     } else {
         gs_render_event_data(event, out);
     }
-    gs_json_text(out, "signature", signature_status(past, record));
-    gs_json_uint(out, "position", record->position);
-    gs_json_end_object(out);
-    return out->failed;
+    end_event(signature_status(past, record), record->position, out);
+    return 0;
 }

@@ -105,11 +105,16 @@ static void follow(struct walk *walk, uint64_t version, struct gs_expiry_outcome
         const struct gs_delta *delta = &walk->cursor.change->delta;
         const bool deletes = is_deletion(event);
         const bool is_later = walk->version > version;
-        if (deletes && rest == NULL && (rest = gs_aggregate_clone(outcome->state, NULL)) == NULL) {
-            walk->error = GS_ENOMEM;
-        } else if (!discards_rights(event, delta)) {
-            walk->error = rest != NULL ? gs_aggregate_apply(rest, delta) : 0;
-            walk->error = walk->error != 0 || deletes ? walk->error : gs_aggregate_apply(outcome->state, delta);
+        if (deletes && rest == NULL) {
+            rest = gs_aggregate_clone(outcome->state, NULL);
+        }
+        if (!discards_rights(event, delta)) {
+            if (rest != NULL) {
+                gs_aggregate_apply(rest, delta);
+            }
+            if (!deletes) {
+                gs_aggregate_apply(outcome->state, delta);
+            }
         }
         if (walk->error != 0 || (deletes && !is_last_part(delta))) {
             continue;
@@ -194,7 +199,7 @@ static int judge_by_present(struct walk *walk, uint64_t version, bool *ret_is_vo
     const int error = gs_aggregate_log_rebuild(&log, walk->version, &state);
     *ret_is_void = error == 0 && gs_aggregate_has_data(state) && gs_aggregate_is_visible(state);
     gs_aggregate_free(state);
-    return error == GS_EIO || error == GS_ENOMEM ? error : 0;
+    return error == GS_EIO ? error : 0;
 }
 
 /* Most announcements are in effect when they arrive, and no write follows them, which needs no rebuild. */

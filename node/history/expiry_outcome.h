@@ -2,7 +2,7 @@
  *
  * An announcement is *void* while a renewal overrides it. It becomes true again if a reuse of the id deletes the
  * renewed aggregate. The functions use `past->records` if that is set, which invalidates a cursor with the same cache.
- * They are deterministic, and return 0, GS_ECORRUPT, GS_EIO or GS_ENOMEM. */
+ * They are deterministic, and return 0, GS_ECORRUPT or GS_EIO. */
 #ifndef GS_NODE_HISTORY_EXPIRY_OUTCOME_H
 #define GS_NODE_HISTORY_EXPIRY_OUTCOME_H
 

@@ -43,7 +43,7 @@ static bool read_feed(struct gs_history_reader *reader, uint64_t position, const
 
 static int record(struct gs_history_reader *reader, uint64_t position, struct gs_buffer *ret_record) {
     return read_feed(reader, position, NULL, 0, ret_record)
-               ? ret_record->failed
+               ? 0
                : overlay_of(reader)->engine->record(reader, position, ret_record);
 }
 
@@ -56,7 +56,7 @@ static int origin_record(struct gs_history_reader *reader, const gs_origin *orig
     if (ret_position != NULL) {
         *ret_position = overlay->position;
     }
-    return ret_record->failed;
+    return 0;
 }
 
 static void end(struct gs_history_reader *reader) {
@@ -69,12 +69,10 @@ static void end(struct gs_history_reader *reader) {
 void gs_fed_reader_attach(struct gs_history_reader *reader, struct gs_commit_feed *feed,
                           const _Atomic uint64_t *generation) {
     struct overlay *overlay = malloc(sizeof *overlay);
-    if (overlay != NULL) {
-        *overlay = (struct overlay){
-            .methods = *reader->methods, .engine = reader->methods, .feed = feed, .generation = generation};
-        overlay->methods.record = record;
-        overlay->methods.origin_record = origin_record;
-        overlay->methods.end = end;
-        reader->methods = &overlay->methods;
-    }
+    *overlay = (struct overlay){
+        .methods = *reader->methods, .engine = reader->methods, .feed = feed, .generation = generation};
+    overlay->methods.record = record;
+    overlay->methods.origin_record = origin_record;
+    overlay->methods.end = end;
+    reader->methods = &overlay->methods;
 }

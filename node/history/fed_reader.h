@@ -7,7 +7,7 @@
 #include "node/store/history.h"
 
 /* Replaces the reader's methods until its transaction ends, which must happen before it is closed. The feed is used
- * while `*generation` equals the reader's. The call does not block, and has no effect when out of memory. */
+ * while `*generation` equals the reader's. The call does not block. */
 void gs_fed_reader_attach(struct gs_history_reader *reader, struct gs_commit_feed *feed,
                           const _Atomic uint64_t *generation);
 

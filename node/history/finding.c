@@ -40,9 +40,6 @@ static const struct gs_background_kind kind = {.step = step, .name = "search-ind
 int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
                      struct gs_problem *problem) {
     struct gs_finding_log *finding = calloc(1, sizeof *finding);
-    if (finding == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     finding->pool = pool;
     int error = gs_finder_open(directory, &finding->finder, problem);
     if (error != 0 || !gs_background_start(&finding->job, &kind, finding, 0)) {

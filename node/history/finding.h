@@ -10,7 +10,7 @@
 struct gs_finding_log;
 
 /* Opens the event search index in `directory`, and starts the thread that updates it. Borrows `pool` until
- * gs_finding_stop. Returns 0, GS_ENOMEM, an error of gs_finder_open, or GS_EIO if the thread cannot start. */
+ * gs_finding_stop. Returns 0, an error of gs_finder_open, or GS_EIO if the thread cannot start. */
 int gs_finding_start(const char *directory, struct gs_history_pool *pool, struct gs_finding_log **ret_finding,
                      struct gs_problem *problem);
 /* Returns the index, which is valid until gs_finding_end, or NULL if `finding` is NULL. */

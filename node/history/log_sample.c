@@ -41,7 +41,7 @@ static uint64_t removed_for_all(const struct gs_base *base) {
 
 /* A stride near the golden ratio spreads every beginning of the sequence evenly. One that has no divisor in common with
  * the count repeats no position. */
-int gs_log_sample(struct gs_history_reader *reader, struct gs_log_sample *sample) {
+int gs_log_sample(struct gs_history_reader *reader, const struct gs_log_sample *earlier, struct gs_log_sample *sample) {
     struct gs_base base = {0};
     struct gs_buffer bytes = {0};
     uint64_t last = 0;
@@ -55,8 +55,14 @@ int gs_log_sample(struct gs_history_reader *reader, struct gs_log_sample *sample
         stride++;
     }
     sample->positions = count;
-    for (uint64_t offset = 0; error == 0 && sample->sampled < count && sample->sampled < GS_LOG_SAMPLE_RECORDS &&
-                              (sample->sampled == 0 || gs_mono_ms() < end_ms);
+    sample->progress = last + base.position + removed;
+    sample->generation = reader->generation;
+    sample->is_reused = earlier->sampled > 0 && earlier->generation == sample->generation &&
+                        sample->progress - earlier->progress <= count / 32;
+    sample->sampled = sample->is_reused ? earlier->sampled : 0;
+    for (uint64_t offset = 0;
+         error == 0 && !sample->is_reused && sample->sampled < count && sample->sampled < GS_LOG_SAMPLE_RECORDS &&
+         (sample->sampled == 0 || gs_mono_ms() < end_ms);
          sample->sampled++, offset = (offset + stride) % count) {
         bytes.length = 0;
         error = reader->methods->record(reader, last - offset, &bytes);

@@ -11,9 +11,13 @@ struct gs_log_sample {
     void (*visit)(void *context, struct gs_slice type, uint64_t bytes);
     void *context;
     uint64_t positions, sampled; /* set by gs_log_sample; if they are equal, the sample is the whole log */
+    uint64_t progress;           /* set too: it grows with each record that is appended or removed */
+    uint64_t generation;         /* set too: that of the reader */
+    bool is_reused;              /* set too: nothing was visited, because the visits of the earlier sample still hold */
 };
 
-/* Returns 0 or an error of the reader. It skips damaged records. */
-int gs_log_sample(struct gs_history_reader *reader, struct gs_log_sample *sample);
+/* Returns 0 or an error of the reader. It skips damaged records. It reuses the sample `earlier`, which may be zeroed,
+ * if at most 3% of the log has changed since. */
+int gs_log_sample(struct gs_history_reader *reader, const struct gs_log_sample *earlier, struct gs_log_sample *sample);
 
 #endif

@@ -5,6 +5,7 @@ past_lib = static_library(
   files(
     'event_cursor.c',
     'event_json.c',
+    'event_rows.c',
     'expiry_outcome.c',
     'index_check.c',
     'locate.c',
@@ -46,6 +47,7 @@ history_lib = static_library(
     'salvage.c',
     'seasons.c',
     'subject_pass.c',
+    'verify_rows.c',
     'backtest.c', 'backtest_start.c',
     'verify.c', 'verify_checkpoint.c', 'verify_memory.c', 'verify_notes.c', 'verify_repair.c',
   ),

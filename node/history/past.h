@@ -47,6 +47,7 @@ struct gs_past_record {
     struct gs_arena arena;
     struct gs_batch_head head;
     struct gs_event *events; /* head.count of them, in the arena */
+    uint32_t only;           /* set before loading: 1 + the only event that may be read, or 0 for all */
     const char *signature;   /* "valid", "invalid", "unknown_key"; NULL until it was asked for */
     bool verified;           /* gs_past_point.verify has taken it */
     uint64_t hidden;         /* the gs_erased_generation whose aggregates are hidden in `events` */
@@ -56,7 +57,7 @@ struct gs_past_record {
 bool gs_past_quotes_erased(const struct gs_past *past, struct gs_slice type, struct gs_slice value);
 
 /* Only for event_cursor.c. Loads the record at `position`, unless it is the one that is loaded, and hides the reader's
- * erased aggregates and actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO, GS_ENOMEM. */
+ * erased aggregates and actors. GS_ENOTFOUND, GS_ECORRUPT (the problem names the position), GS_EIO. */
 int gs_past_record_load(const struct gs_past *past, uint64_t position, struct gs_past_record *record,
                         struct gs_problem *problem);
 void gs_past_record_close(struct gs_past_record *record);
@@ -112,9 +113,10 @@ struct gs_past_point {
     gs_hlc clock; /* BEFORE: of the event */
     gs_origin origin;
     const struct gs_vector *cut;
-    bool precedes_erasure; /* an erased state has no context, so the cut alone would not exclude it */
+    uint64_t last_position; /* 0, or no later record has an event that is stamped up to `ms` */
+    bool precedes_erasure;  /* an erased state has no context, so the cut alone would not exclude it */
     /* Not NULL: nothing but signed batches counts: kept states are passed over, and each batch whose events are used is
-     * put to this first. Its error, but for GS_ENOMEM, is GS_ECORRUPT. */
+     * put to this first. Its error is GS_ECORRUPT. */
     int (*verify)(void *context, const struct gs_batch_head *head);
     void *verify_context;
     /* Not NULL: the changes to later seasons of this leaderboard are left out (globalstate/seasons.h). */
@@ -137,7 +139,7 @@ struct gs_past_oldest {
     uint64_t version; /* the oldest one whose state can be shown */
     gs_hlc updated;   /* the greatest clock of the events in that: states of earlier times cannot be shown */
 };
-/* GS_ECORRUPT (no kept state stands for what is gone), GS_EIO, GS_ENOMEM. */
+/* GS_ECORRUPT (no kept state stands for what is gone), GS_EIO. */
 int gs_past_oldest(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                    struct gs_past_oldest *ret_oldest);
 
@@ -147,7 +149,7 @@ int gs_past_oldest(const struct gs_past *past, struct gs_slice type, struct gs_s
 int gs_past_follows(uint64_t next, uint64_t found, struct gs_problem *problem);
 
 /* Rebuilds. GS_EGONE: the point lies before what is left of the past (the problem says what is). GS_ENOTFOUND:
- * POINT_VERSION past the current version. GS_ECORRUPT (the problem names what), GS_EIO, GS_ENOMEM. */
+ * POINT_VERSION past the current version. GS_ECORRUPT (the problem names what), GS_EIO. */
 int gs_past_rebuild(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                     const struct gs_past_point *point, struct gs_past_state *ret_state, struct gs_problem *problem);
 /* Applies the events that the log has gained since `state` was rebuilt for the same point, from the same log. A state

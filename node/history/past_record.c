@@ -1,5 +1,6 @@
 #include "node/history/past.h"
 
+#include "gossip/peek.h"
 #include "node/core/rules/rules.h"
 #include "node/history/index_check.h"
 
@@ -64,9 +65,10 @@ static int decode(struct gs_past_record *record) {
         error = gs_batch_decode(&record->head, &record->arena, &record->events);
     }
     if (error == 0) {
-        error = gs_record_attach(&parts, record->events, record->head.count);
+        error = record->only > 0 ? gs_record_attach_event(&parts, record->events, record->head.count, record->only - 1)
+                                 : gs_record_attach(&parts, record->events, record->head.count);
     }
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 /* Each change to an erased aggregate becomes an erasing delta, and its event loses the detached data. */

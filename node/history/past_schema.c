@@ -29,7 +29,9 @@ int gs_past_read_rules(const struct gs_past *past, struct gs_slice type, const s
         point = (struct gs_past_point){.kind = GS_POINT_VERSION, .version = oldest.version};
     }
     error = error != 0 ? error : gs_past_rebuild(past, schema_type, type, &point, &state, problem);
-    error = error != 0 ? error : gs_rules_load(state.aggregate, arena, &rules, &exists);
+    if (error == 0) {
+        gs_rules_load(state.aggregate, arena, &rules, &exists);
+    }
     gs_past_state_close(&state);
     *ret_rules = exists ? gs_arena_copy(arena, &rules, sizeof rules) : NULL;
     return error;
@@ -69,15 +71,14 @@ int gs_past_schemas_find(struct gs_past_schemas *schemas, struct gs_slice type, 
     struct gs_cached_schema cached = {.next = schemas->first,
                                       .type = {gs_arena_copy(&schemas->arena, type.bytes, type.length), type.length},
                                       .until = UINT64_MAX};
-    int error = cached.type.bytes != NULL ? find_period(schemas->past, clock, &cached) : GS_ENOMEM;
+    int error = find_period(schemas->past, clock, &cached);
     if (error == 0) {
         error =
             gs_past_read_schema(schemas->past, type, event, &schemas->arena, &cached.schema, &(struct gs_problem){0});
     }
-    struct gs_cached_schema *copy = error == 0 ? gs_arena_copy(&schemas->arena, &cached, sizeof cached) : NULL;
-    schemas->first = copy != NULL ? copy : schemas->first;
+    schemas->first = error == 0 ? gs_arena_copy(&schemas->arena, &cached, sizeof cached) : schemas->first;
     *ret_schema = cached.schema;
-    return error == 0 && copy == NULL ? GS_ENOMEM : error;
+    return error;
 }
 
 void gs_past_schemas_close(struct gs_past_schemas *schemas) {

@@ -50,14 +50,7 @@ struct gs_history_pool {
 
 struct gs_history_pool *gs_history_pool_new(void) {
     struct gs_history_pool *pool = calloc(1, sizeof *pool);
-    if (pool == NULL) {
-        return NULL;
-    }
     pool->erased = gs_erased_new();
-    if (pool->erased == NULL) {
-        free(pool);
-        return NULL;
-    }
     gs_breaker_set(&pool->breaker, 0);
     pthread_mutex_init(&pool->lock, NULL);
     gs_mono_cond_init(&pool->returned);
@@ -86,11 +79,6 @@ static int open_reader(const struct gs_history_pool *pool, struct gs_store *stor
     if (error == 0) {
         (*ret_reader)->erased = pool->erased;
         (*ret_reader)->publishing = calloc(1, sizeof(struct gs_publishing_cache));
-    }
-    if (error == 0 && (*ret_reader)->publishing == NULL) {
-        (*ret_reader)->methods->close(*ret_reader);
-        *ret_reader = NULL;
-        return GS_ENOMEM;
     }
     return error;
 }

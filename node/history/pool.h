@@ -21,7 +21,6 @@ enum {
     GS_HISTORY_WAIT_MS = 5000 /* for a free reader, and for the index */
 };
 
-/* NULL when out of memory. */
 struct gs_history_pool *gs_history_pool_new(void);
 /* No reader may be lent out. NULL is allowed. */
 void gs_history_pool_free(struct gs_history_pool *pool);
@@ -30,7 +29,7 @@ void gs_history_pool_free(struct gs_history_pool *pool);
 struct gs_erased *gs_history_pool_erased(struct gs_history_pool *pool);
 
 /* Takes readers of a store that was opened. `hurry` may be called by any thread, until gs_history_pool_detach returns:
- * the index is waited for. GS_ENOMEM, GS_EIO, GS_ECORRUPT. */
+ * the index is waited for. GS_EIO, GS_ECORRUPT. */
 int gs_history_pool_attach(struct gs_history_pool *pool, struct gs_store *store);
 void gs_history_pool_set_hurry(struct gs_history_pool *pool, void (*hurry)(void *context), void *context);
 /* Failures in a row after which the breaker opens; 0: GS_BREAKER_THRESHOLD, which it is at first. */
@@ -41,8 +40,8 @@ void gs_history_pool_breaker(struct gs_history_pool *pool, struct gs_breaker *re
 void gs_history_pool_detach(struct gs_history_pool *pool);
 bool gs_history_pool_is_attached(struct gs_history_pool *pool);
 
-/* Lends a reader. GS_EOVERLOADED (none became free, or the index did not catch up), GS_ESTORE (there is no store, or
- * it is away), GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
+/* Lends a reader. GS_EOVERLOADED (none became free, or the index did not catch up), GS_ESTORE (there is no store, or it
+ * is away), GS_EIO, GS_ECORRUPT. */
 int gs_history_borrow(struct gs_history_pool *pool, struct gs_history_reader **ret_reader);
 /* The same, but it waits at most until the monotonic time `until_ms`, unless that is 0. */
 int gs_history_borrow_until(struct gs_history_pool *pool, uint64_t until_ms, struct gs_history_reader **ret_reader);

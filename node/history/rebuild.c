@@ -58,10 +58,10 @@ static int apply_in_season(struct rebuild *rebuild, const struct gs_delta *delta
 }
 
 static int note_missed(struct rebuild *rebuild, const struct gs_delta *delta) {
-    const int error = gs_aggregate_note_missed(rebuild->state->aggregate, delta);
-    return error == 0 && gs_slice_is(rebuild->cursor.event->event_type, GS_ROLLBACK_EVENT_TYPE)
+    gs_aggregate_note_missed(rebuild->state->aggregate, delta);
+    return gs_slice_is(rebuild->cursor.event->event_type, GS_ROLLBACK_EVENT_TYPE)
                ? gs_aggregate_note_rollback(rebuild->state->aggregate, delta)
-               : error;
+               : 0;
 }
 
 static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) {
@@ -74,7 +74,7 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
     if (rebuild->point->verify != NULL && !record->verified) {
         error = rebuild->point->verify(rebuild->point->verify_context, &record->head);
         if (error != 0) {
-            return gs_problem_set(rebuild->problem, error == GS_ENOMEM ? error : GS_ECORRUPT, NULL,
+            return gs_problem_set(rebuild->problem, GS_ECORRUPT, NULL,
                                   "log record %llu does not match its origin's signature",
                                   (unsigned long long)entry->position);
         }
@@ -88,29 +88,29 @@ static int apply(struct rebuild *rebuild, const struct gs_history_entry *entry) 
         gs_origin_compare(&record->head.origin, &rebuild->point->origin) >= 0) {
         return 0;
     }
-    error = rebuild->point->season != NULL ? apply_in_season(rebuild, &change->delta)
-                                           : gs_aggregate_apply(rebuild->state->aggregate, &change->delta);
+    if (rebuild->point->season != NULL) {
+        error = apply_in_season(rebuild, &change->delta);
+    } else {
+        gs_aggregate_apply(rebuild->state->aggregate, &change->delta);
+    }
     rebuild->state->version++;
     rebuild->state->replayed++;
     rebuild->state->updated = gs_hlc_observe(rebuild->state->updated, change->delta.clock);
     return error;
 }
 
-/* The first version whose event is not within the point: a kept state of an earlier one has nothing too much. */
-static int find_limit(struct rebuild *rebuild, uint64_t *ret_version) {
-    const struct gs_history_range range = {.first = 1, .last = rebuild->state->current};
-    const struct gs_history_entry *entry = NULL;
-    struct gs_versions versions;
+/* Finds a version after which no kept state is within the point. begin_with checks the states themselves. */
+static int find_limit(const struct rebuild *rebuild, uint64_t *ret_version) {
+    const struct gs_past_point *point = rebuild->point;
+    struct gs_history_reader *reader = rebuild->past->reader;
+    const bool has_time = point->kind == GS_POINT_BEFORE || point->ms < gs_hlc_ms(UINT64_MAX);
+    uint64_t version = point->kind == GS_POINT_VERSION ? point->version : rebuild->state->current;
     int error = 0;
-    gs_versions_begin(&versions, rebuild->past->reader, rebuild->type, rebuild->id, range, GS_VERSIONS_PAGE_MAX);
-    while ((entry = gs_versions_next(&versions, &error)) != NULL && may_be_in(rebuild, entry)) {
+    if (point->kind != GS_POINT_VERSION && has_time && reader->methods->state_until != NULL) {
+        const gs_hlc clock = point->kind == GS_POINT_BEFORE ? point->clock - 1 : gs_hlc_from_ms(point->ms + 1) - 1;
+        error = reader->methods->state_until(reader, rebuild->type, rebuild->id, clock, &version);
     }
-    *ret_version = entry != NULL ? entry->version : range.last + 1;
-    if (entry != NULL && rebuild->past->checks_index) { /* nothing else compares this entry's clock with the log */
-        struct gs_event_cursor cursor = {.past = rebuild->past, .problem = rebuild->problem};
-        error = gs_event_cursor_visit(&cursor, rebuild->type, rebuild->id, entry);
-        gs_event_cursor_close(&cursor);
-    }
+    *ret_version = version < rebuild->state->current ? version : rebuild->state->current;
     return error;
 }
 
@@ -152,8 +152,7 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
             continue;
         }
         if (error == 0) {
-            error = gs_aggregate_decode(kept.state.bytes, kept.state.length, NULL, &aggregate);
-            error = error == GS_ENOMEM ? error : 0;
+            (void)gs_aggregate_decode(kept.state.bytes, kept.state.length, NULL, &aggregate);
         }
         if (error == 0 && aggregate != NULL && rebuild->point->kind == GS_POINT_CUT &&
             !fits_cut(aggregate, rebuild->point)) {
@@ -191,7 +190,7 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
                               time);
     }
     rebuild->state->aggregate = gs_aggregate_new(NULL);
-    return rebuild->state->aggregate == NULL ? GS_ENOMEM : 0;
+    return 0;
 }
 
 static int replay(struct rebuild *rebuild) {
@@ -201,12 +200,24 @@ static int replay(struct rebuild *rebuild) {
     }
     struct gs_versions versions;
     int error = 0;
+    struct gs_past past = *rebuild->past;
+    past.defers_versions = true;
+    bool checks_clock = past.checks_index;
     rebuild->cursor =
-        (struct gs_event_cursor){.past = rebuild->past, .cache = rebuild->past->records, .problem = rebuild->problem};
+        (struct gs_event_cursor){.past = &past, .cache = rebuild->past->records, .problem = rebuild->problem};
     gs_versions_begin(&versions, rebuild->past->reader, rebuild->type, rebuild->id, range, GS_VERSIONS_PAGE_MAX);
     for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL; range.first++) {
         error = gs_past_follows(range.first, entry->version, rebuild->problem);
-        error = error == 0 && (rebuild->is_base || may_be_in(rebuild, entry)) ? apply(rebuild, entry) : error;
+        if (error == 0 && (rebuild->is_base || may_be_in(rebuild, entry))) {
+            error = apply(rebuild, entry);
+        } else if (error == 0 && checks_clock) { /* nothing else compares this entry's clock with the log */
+            checks_clock = false;
+            error = gs_event_cursor_visit(&rebuild->cursor, rebuild->type, rebuild->id, entry);
+        }
+        if (rebuild->point->last_position != 0 && entry->position > rebuild->point->last_position) {
+            range.last = range.first - 1; /* the remaining events are later too */
+            break;
+        }
     }
     gs_event_cursor_close(&rebuild->cursor);
     return error == 0 ? gs_past_follows(range.first, range.last + 1, rebuild->problem) : error;
@@ -246,15 +257,9 @@ static int rebuild_at(const struct gs_past *past, struct gs_slice type, struct g
     if (error == 0 && point->kind == GS_POINT_VERSION && point->version > state.current) {
         error = GS_ENOTFOUND;
     }
-    uint64_t limit = point->version + 1;
-    if (point->kind != GS_POINT_VERSION && point->kind != GS_POINT_BEFORE && point->ms == UINT64_MAX) {
-        limit = state.current + 1; /* no time to look for: kept states are put to the cut */
-    } else if (error == 0 && point->kind != GS_POINT_VERSION) {
-        error = find_limit(&rebuild, &limit);
-    }
-    if (error == 0) {
-        error = begin_with(&rebuild, limit - 1);
-    }
+    uint64_t limit = 0;
+    error = error != 0 ? error : find_limit(&rebuild, &limit);
+    error = error != 0 ? error : begin_with(&rebuild, limit);
     error = finish(&rebuild, error);
     if (error == 0) {
         *ret_state = state;

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 enum {
-    ENTRIES_AT_ONCE = 256,
     EMPTY_RECORDS_MAX = 64,
     READS_MAX = 1024, /* of one step, so that its read transaction is short */
     READ_BYTES_MAX = 4 * 1024 * 1024,
@@ -24,7 +23,7 @@ struct step {
     struct gs_buffer record, stripped;
     struct gs_buffer *rewrites;
     uint32_t reads, rewrite_count, segment_count;
-    uint64_t segment; /* of the last rewrite */
+    uint64_t segment; /* the last position in the segment of the last rewrite */
     size_t read_bytes;
 };
 
@@ -39,9 +38,10 @@ const struct gs_removal *gs_removal_list_find(void *list, const struct gs_event_
     return NULL;
 }
 
-static bool is_full(const struct step *step) {
+/* `next` is the position of the next record, or UINT64_MAX if it is unknown. */
+static bool is_full(const struct step *step, uint64_t next) {
     return step->reads >= READS_MAX || step->read_bytes >= READ_BYTES_MAX || step->rewrite_count >= REWRITES_MAX ||
-           step->segment_count >= SEGMENTS_MAX || step->rewrites->length >= REWRITE_BYTES_MAX;
+           (step->segment_count >= SEGMENTS_MAX && next > step->segment) || step->rewrites->length >= REWRITE_BYTES_MAX;
 }
 
 /* Notes the unsealed changes of erased aggregates in `step->record`. Returns an error of gs_batch_decode. */
@@ -79,7 +79,7 @@ static int strip(struct step *step, uint64_t position) {
         gs_record_strip(gs_slice_make(step->record.bytes, step->record.length), &what, &step->stripped, &changed);
     error = error != 0 ? error : find_unsealed(step, &has_unsealed);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+        return GS_ECORRUPT;
     }
     if (changed || has_unsealed) {
         const struct gs_buffer *record = changed ? &step->stripped : &step->record;
@@ -92,7 +92,7 @@ static int strip(struct step *step, uint64_t position) {
         step->segment_count += segment != step->segment;
         step->segment = segment;
     }
-    return step->rewrites->failed;
+    return 0;
 }
 
 /* Looks for the index entry of a record's first change, given its version list. GS_ENOTFOUND if there is none. */
@@ -181,11 +181,11 @@ static bool lists_months(struct step *step, uint64_t first, uint64_t last, uint6
     return false;
 }
 
-/* The index lacks the versions after `walk->version`, whose records are not after the one at `position`. */
-static int note_gap(struct step *step, uint64_t position) {
+/* The index lacks the versions after `cursor->version`, whose records are not after the one at `position`. */
+static int note_gap(struct step *step, const struct gs_removal_cursor *cursor, uint64_t position) {
     uint64_t until = position + 1;
     uint64_t start = UINT64_MAX;
-    int error = step->walk->version == 0 ? find_index_start(step, &start) : 0;
+    int error = cursor->version == 0 ? find_index_start(step, &start) : 0;
     if (error == 0 && start < until && step->reader->methods->entries_from != NULL) {
         uint64_t last = 0, indexed = 0;
         error = step->reader->methods->extent(step->reader, &last, &indexed);
@@ -197,9 +197,10 @@ static int note_gap(struct step *step, uint64_t position) {
 }
 
 /* The same for versions that are known to exist. If retention has removed no event of the type, it explains no gap. */
-static int note_missing(struct step *step, const struct gs_erased_state *state, uint64_t position) {
+static int note_missing(struct step *step, const struct gs_removal_cursor *cursor, const struct gs_erased_state *state,
+                        uint64_t position) {
     if (gs_base_floor(&step->base, state->type) > 0) {
-        return note_gap(step, position);
+        return note_gap(step, cursor, position);
     }
     step->walk->scan_until = position >= step->walk->scan_until ? position + 1 : step->walk->scan_until;
     return 0;
@@ -207,36 +208,65 @@ static int note_missing(struct step *step, const struct gs_erased_state *state, 
 
 /* Sets the last version to read. If the index was rebuilt without a foreign aggregate's states, its versions begin at 1
  * again, and do not reveal the records before the index. */
-static int bound_foreign(struct step *step, const struct gs_erased_state *state, uint64_t *ret_last) {
-    int error = step->walk->version == 0 && step->base.position > 0 ? note_gap(step, GS_SEQ_MAX) : 0;
+static int bound_foreign(struct step *step, const struct gs_removal_cursor *cursor, const struct gs_erased_state *state,
+                         uint64_t *ret_last) {
+    int error = cursor->version == 0 && step->base.position > 0 ? note_gap(step, cursor, GS_SEQ_MAX) : 0;
     return error != 0 ? error : step->reader->methods->version(step->reader, state->type, state->id, ret_last);
 }
 
-static int read_indexed(struct step *step, const struct gs_erased_state *state) {
-    struct gs_removal_walk *walk = step->walk;
+/* Gives the cursor its next positions, or ends it. */
+static int read_entries(struct step *step, struct gs_removal_cursor *cursor, const struct gs_erased_state *state) {
     struct gs_history_reader *reader = step->reader;
-    struct gs_history_entry entries[ENTRIES_AT_ONCE];
-    struct gs_history_range range = {.first = walk->version + 1, .last = state->version};
-    uint32_t count = 0;
-    uint64_t position = 0;
-    int error = state->is_foreign ? bound_foreign(step, state, &range.last) : 0;
+    struct gs_history_entry entries[GS_REMOVAL_ENTRIES_AT_ONCE];
+    struct gs_history_range range = {.first = cursor->version + 1, .last = state->version};
+    int error = state->is_foreign ? bound_foreign(step, cursor, state, &range.last) : 0;
+    cursor->next = cursor->count = 0;
     if (error == 0 && range.first <= range.last) {
-        error = reader->methods->entries(reader, state->type, state->id, &range, entries, ENTRIES_AT_ONCE, &count);
+        error = reader->methods->entries(reader, state->type, state->id, &range, entries, GS_REMOVAL_ENTRIES_AT_ONCE,
+                                         &cursor->count);
     }
-    if (error == 0 && count == 0) {
-        error = walk->version < range.last ? note_missing(step, state, GS_SEQ_MAX) : 0;
-        walk->aggregate++;
-        walk->version = 0;
+    if (error == 0 && cursor->count == 0) {
+        error = cursor->version < range.last ? note_missing(step, cursor, state, GS_SEQ_MAX) : 0;
+        cursor->is_done = true;
     }
-    for (uint32_t i = 0; error == 0 && i < count && (entries[i].position == position || !is_full(step)); i++) {
-        error = entries[i].version > walk->version + 1 ? note_missing(step, state, entries[i].position) : 0;
-        walk->version = entries[i].version;
-        if (error == 0 && entries[i].position != position) {
-            position = entries[i].position;
-            step->record.length = 0;
-            error = reader->methods->record(reader, position, &step->record);
-            error = error == 0 ? strip(step, position) : error == GS_ENOTFOUND ? 0 : error;
+    for (uint32_t i = 0; error == 0 && i < cursor->count; i++) {
+        error = entries[i].version > cursor->version + 1 ? note_missing(step, cursor, state, entries[i].position) : 0;
+        cursor->version = entries[i].version;
+        cursor->positions[i] = entries[i].position;
+    }
+    step->reads++;
+    return error;
+}
+
+/* Advances all cursors past the position `done`, and finds the least that remains. UINT64_MAX if there is none. */
+static int find_next(struct step *step, const struct gs_erased_state *states, uint64_t done, uint64_t *ret_position) {
+    uint64_t least = UINT64_MAX;
+    int error = 0;
+    for (uint32_t i = 0; error == 0 && i < step->list.count; i++) {
+        struct gs_removal_cursor *cursor = &step->walk->cursors[i];
+        while (error == 0 && !cursor->is_done) {
+            if (cursor->next == cursor->count) {
+                error = read_entries(step, cursor, &states[i]);
+            } else if (cursor->positions[cursor->next] == done) {
+                cursor->next++;
+            } else {
+                least = cursor->positions[cursor->next] < least ? cursor->positions[cursor->next] : least;
+                break;
+            }
         }
+    }
+    *ret_position = least;
+    return error;
+}
+
+/* `position` is the first one that find_next has found. */
+static int read_indexed(struct step *step, const struct gs_erased_state *states, uint64_t position) {
+    int error = 0;
+    while (error == 0 && position != UINT64_MAX && !is_full(step, position)) {
+        step->record.length = 0;
+        error = step->reader->methods->record(step->reader, position, &step->record);
+        error = error == 0 ? strip(step, position) : error == GS_ENOTFOUND ? 0 : error;
+        error = error != 0 ? error : find_next(step, states, position, &position);
     }
     return error;
 }
@@ -280,7 +310,8 @@ static int scan(struct step *step) {
 int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader *reader,
                          const struct gs_erased_state *states, const struct gs_removal *removals, uint32_t count,
                          struct gs_buffer *rewrites) {
-    GS_ASSERT(count <= 8 * sizeof walk->unsealed);
+    static_assert(GS_REMOVAL_AGGREGATES_MAX <= 8 * sizeof walk->unsealed);
+    GS_ASSERT(count <= GS_REMOVAL_AGGREGATES_MAX);
     struct step step = {
         .walk = walk, .reader = reader, .list = {.removals = removals, .count = count}, .rewrites = rewrites};
     int error = reader->methods->base(reader, &step.base);
@@ -289,10 +320,12 @@ int gs_removal_walk_step(struct gs_removal_walk *walk, struct gs_history_reader 
         walk->origin = 0;
         walk->seq = 0;
     }
-    if (error == 0 && walk->aggregate < count) {
-        error = read_indexed(&step, &states[walk->aggregate]);
+    uint64_t position = 0;
+    error = error != 0 ? error : find_next(&step, states, 0, &position);
+    if (error == 0 && position != UINT64_MAX) {
+        error = read_indexed(&step, states, position);
     } else {
-        while (error == 0 && !walk->is_done && !is_full(&step)) {
+        while (error == 0 && !walk->is_done && !is_full(&step, UINT64_MAX)) {
             error = scan(&step);
         }
     }

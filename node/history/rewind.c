@@ -53,7 +53,7 @@ static int on_entries(void *context, enum gs_keep_journal journal, uint64_t firs
                                                      .oldest = oldest <= point.last[i] ? oldest : point.last[i] + 1};
     }
     gs_buffer_append(&keep->core, point.core.bytes, point.core.length);
-    return keep->core.failed;
+    return 0;
 }
 
 /* Finds the versions that the aggregate had at the point's `low` and `position`, from that of its newest state. */
@@ -105,10 +105,7 @@ static int add_rebuilt(struct planning *planning, const struct gs_keep_state *ne
     struct gs_problem problem = {0};
     const void *type = gs_arena_copy(&keep->arena, newest->type.bytes, newest->type.length);
     const void *id = gs_arena_copy(&keep->arena, newest->id.bytes, newest->id.length);
-    if (type == NULL || id == NULL ||
-        gs_arena_grow(&keep->arena, &keep->states, keep->count, &planning->capacity, 16, sizeof *keep->states) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&keep->arena, &keep->states, keep->count, &planning->capacity, 16, sizeof *keep->states);
     int error = gs_past_rebuild(&planning->past, newest->type, newest->id, &point, &past, &problem);
     struct gs_keep_state *state = &keep->states[keep->count++];
     *state = (struct gs_keep_state){.type = gs_slice_make(type, newest->type.length),
@@ -122,7 +119,9 @@ static int add_rebuilt(struct planning *planning, const struct gs_keep_state *ne
     } else if (error == 0 && gs_aggregate_has_only_rights(past.aggregate)) {
         error = GS_EUNSUPPORTED; /* only its marks told whether it had expired */
     }
-    error = error != 0 ? error : gs_aggregate_encode(past.aggregate, GS_ENCODE_FULL, &state->state);
+    if (error == 0) {
+        gs_aggregate_encode(past.aggregate, GS_ENCODE_FULL, &state->state);
+    }
     gs_past_state_close(&past);
     return error;
 }
@@ -170,13 +169,13 @@ int gs_rewind_plan_checkpoint(struct gs_history_reader *reader, gs_visit_kept_fn
                                             .wants_bytes = wants_no_bytes,
                                             .wants_rewind_point = true};
     struct gs_base base = {0};
-    int error = planning.keep != NULL ? reader->methods->base(reader, &base) : GS_ENOMEM;
+    int error = reader->methods->base(reader, &base);
     planning.base = base.position;
     gs_base_close(&base);
     error = error != 0 ? error : visit(context, &visitor);
     error = error == 0 && !planning.has_point ? GS_EUNSUPPORTED : error;
     if (error == 0 && planning.newest.has_manifest) {
-        error = gs_manifest_prepend(planning.keep, planning.newest.expected_sum);
+        gs_manifest_prepend(planning.keep, planning.newest.expected_sum);
     }
     if (error != 0) {
         gs_keep_free(planning.keep);
@@ -185,5 +184,5 @@ int gs_rewind_plan_checkpoint(struct gs_history_reader *reader, gs_visit_kept_fn
         *ret_checkpoint = error == 0 ? planning.keep : NULL;
         return 0;
     }
-    return error == GS_ESTORE || error == GS_EIO || error == GS_ENOMEM ? error : GS_EUNSUPPORTED;
+    return error == GS_ESTORE || error == GS_EIO ? error : GS_EUNSUPPORTED;
 }

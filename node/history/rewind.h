@@ -17,7 +17,7 @@ typedef int (*gs_visit_kept_fn)(void *context, const struct gs_kept_visitor *vis
  *
  * Returns GS_EUNSUPPORTED if the store cannot return: it has no checkpoint or no rewind point up to `after`, a state is
  * damaged, retention has removed the events for one, an erasure has already removed a state that the point attests, or
- * a rebuilt state has only rights and has changed since. Other errors: GS_ESTORE, GS_EIO, GS_ENOMEM. */
+ * a rebuilt state has only rights and has changed since. Other errors: GS_ESTORE, GS_EIO. */
 int gs_rewind_plan_checkpoint(struct gs_history_reader *reader, gs_visit_kept_fn visit, void *context, uint64_t after,
                               struct gs_keep **ret_checkpoint);
 

@@ -13,46 +13,41 @@ struct look {
     struct gs_salvage *salvage;
 };
 
-/* The origin's entry, made if it is new. NULL when out of memory. */
+/* The origin's entry, made if it is new. */
 static struct gs_salvage_loss *loss_of(struct gs_salvage *salvage, const gs_origin *origin) {
     for (uint32_t i = 0; i < salvage->loss_count; i++) {
         if (gs_origin_equal(&salvage->losses[i].origin, origin)) {
             return &salvage->losses[i];
         }
     }
-    if (gs_array_grow(NULL, &salvage->losses, salvage->loss_count, &salvage->loss_capacity, 8,
-                      sizeof *salvage->losses) != 0) {
-        return NULL;
-    }
+    gs_array_grow(NULL, &salvage->losses, salvage->loss_count, &salvage->loss_capacity, 8, sizeof *salvage->losses);
     struct gs_salvage_loss *loss = &salvage->losses[salvage->loss_count++];
     *loss = (struct gs_salvage_loss){.origin = *origin};
     return loss;
 }
 
 /* A sound record names its origin's incarnation, and so its key and region. */
-static int note_region(struct look *look, const struct gs_stored_row *row) {
+static void note_region(struct look *look, const struct gs_stored_row *row) {
     struct gs_record record;
     struct gs_batch_head head;
     struct gs_salvage_loss *loss = loss_of(look->salvage, &row->origin);
-    if (loss == NULL) {
-        return GS_ENOMEM;
-    }
     if (loss->region[0] != '\0' || gs_record_parse(row->record, &record) != 0 ||
         gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
-        return 0;
+        return;
     }
     loss->is_named = loss->is_named || gs_origin_equal(&head.origin, &row->origin);
     const struct gs_trust_entry *entry = gs_trust_find_origin(look->damage.trust, &head.origin, &head.incarnation);
     if (entry != NULL) {
         memcpy(loss->region, entry->region, sizeof loss->region);
     }
-    return 0;
 }
 
 static int on_row(void *context, const struct gs_stored_row *row) {
     struct look *look = context;
-    int error = row->intact ? note_region(look, row) : 0;
-    return error == 0 ? gs_damage_row(&look->damage, row) : error;
+    if (row->intact) {
+        note_region(look, row);
+    }
+    return gs_damage_row(&look->damage, row);
 }
 
 static int walk(struct gs_store *store, uint64_t after, gs_store_row_fn visit, void *context) {
@@ -70,9 +65,11 @@ static int find_damage(struct gs_store *store, const gs_cluster *cluster, const 
     const struct gs_base *base = &store->log_base;
     int error = 0;
     for (int thorough = 0; error == 0 && thorough < 2; thorough++) {
-        error = gs_damage_begin(&look->damage, cluster, trust, &base->heads, base->position, thorough > 0);
-        error = error == 0 ? walk(store, base->position, on_row, look) : error;
-        error = error == 0 ? gs_damage_end(&look->damage) : error;
+        gs_damage_begin(&look->damage, cluster, trust, &base->heads, base->position, thorough > 0);
+        error = walk(store, base->position, on_row, look);
+        if (error == 0) {
+            gs_damage_end(&look->damage);
+        }
         if (!look->damage.suspicious) {
             break;
         }
@@ -87,9 +84,6 @@ static int on_lost(void *context, const struct gs_stored_row *row) {
         return 0; /* nothing says whose it was */
     }
     struct gs_salvage_loss *loss = loss_of(salvage, &row->origin);
-    if (loss == NULL) {
-        return GS_ENOMEM;
-    }
     loss->first_seq = loss->first_seq == 0 || row->first_seq < loss->first_seq ? row->first_seq : loss->first_seq;
     loss->last_seq = row->last_seq > loss->last_seq ? row->last_seq : loss->last_seq;
     return 0;

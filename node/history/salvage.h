@@ -29,7 +29,7 @@ struct gs_salvage {
 
 /* Looks through the whole log, and changes nothing. GS_EUNSUPPORTED (the engine cannot), GS_ECORRUPT (sound records
  * contradict each other), GS_ETOOBIG (more damaged than damage.h takes), GS_EUNTRUSTED (there seems to be damage, but
- * `trust` lacks a key, without which whole records count as damaged), GS_ESTORE, GS_EIO, GS_ENOMEM. */
+ * `trust` lacks a key, without which whole records count as damaged), GS_ESTORE, GS_EIO. */
 int gs_salvage_look(struct gs_store *store, const gs_cluster *cluster, const struct gs_trust *trust,
                     struct gs_salvage *ret_salvage);
 

@@ -33,10 +33,8 @@ struct gs_seasons {
 
 struct gs_seasons *gs_seasons_new(void) {
     struct gs_seasons *seasons = calloc(1, sizeof *seasons);
-    if (seasons != NULL) {
-        pthread_mutex_init(&seasons->lock, NULL);
-        pthread_cond_init(&seasons->released, NULL);
-    }
+    pthread_mutex_init(&seasons->lock, NULL);
+    pthread_cond_init(&seasons->released, NULL);
     return seasons;
 }
 

@@ -33,7 +33,7 @@ struct gs_season_read {
     void *context;
 };
 
-/* Returns an empty cache, or NULL when out of memory. */
+/* Returns an empty cache. */
 struct gs_seasons *gs_seasons_new(void);
 /* Frees the cache. No read may be in progress. NULL is allowed. */
 void gs_seasons_free(struct gs_seasons *seasons);

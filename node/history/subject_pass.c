@@ -36,24 +36,21 @@ struct gs_pass_subject {
     bool is_old;      /* a release before 0.9 has completed it, and has left the name and address */
 };
 
-int gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id) {
+void gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id) {
     struct gs_pass_subject subject = {0};
     if (id.length == sizeof subject.id.text) {
         memcpy(subject.id.text, id.bytes, id.length);
         subject.cutoff = gs_erased_cutoff(pass->erased, subject.id);
     }
     if (subject.cutoff == 0) {
-        return 0;
+        return;
     }
-    if (gs_array_grow(NULL, &pass->subjects, pass->count, &pass->capacity, 16, sizeof subject) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &pass->subjects, pass->count, &pass->capacity, 16, sizeof subject);
     const struct gs_subject_key key = gs_subject_key(&subject.id);
     memcpy(&subject.mark, key.bytes, sizeof subject.mark);
     subject.mark ^= subject.cutoff ^ (uint64_t)id.bytes[0] << 56; /* a player and a server can have the same key */
     pass->subjects[pass->count++] = subject;
     pass->is_active = true;
-    return 0;
 }
 
 void gs_subject_pass_reset(struct gs_subject_pass *pass) {
@@ -117,7 +114,6 @@ static int write_note(const struct gs_subject_pass *pass, struct gs_store *store
         gs_write_uint(&note, pass->subjects[i].mark + (pass->subjects[i].is_old ? 0 : mark_offset(store)));
         gs_write_uint(&note, pass->subjects[i].removed > reached ? pass->subjects[i].removed : reached);
     }
-    error = error != 0 ? error : note.failed;
     error = error != 0 ? error
                        : gs_notes_put(pass->notes_directory, GS_NOTE_SUBJECTS, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
@@ -155,7 +151,8 @@ static int apply_note(struct gs_subject_pass *pass, struct gs_store *store, stru
     return error;
 }
 
-/* The note of release 0.5 is the sum of the cutoffs that its last pass has completed. */
+/* This code exists only for old data: it reads the note of release 0.5, and runs when a pass finds that note. The
+ * note is the sum of the cutoffs that the last pass has completed. */
 static int convert_note(struct gs_subject_pass *pass, struct gs_store *store, struct gs_slice note) {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < pass->count; i++) {
@@ -204,7 +201,7 @@ void gs_subject_pass_rewind(const char *notes_directory, struct gs_store *store,
         const uint64_t removed = gs_read_uint(&reader);
         gs_write_uint(&note, removed == COMPLETE || removed < after ? removed : after);
     }
-    if (error == 0 && is_valid && reader.error == 0 && note.failed == 0) {
+    if (error == 0 && is_valid && reader.error == 0) {
         (void)gs_notes_put(notes_directory, GS_NOTE_SUBJECTS,
                            gs_slice_make(note.bytes, note.length)); /* see the header */
     }
@@ -361,7 +358,7 @@ static int on_row(void *context, const struct gs_stored_row *row) {
         gs_store_rewrite_add(&step->rewrites, row->position, gs_slice_make(step->record.bytes, step->record.length));
         step->full_at = ++step->rewrite_count == GS_REWRITES_AT_ONCE ? row->position : step->full_at;
     }
-    return error != 0 ? error : step->full_at > 0 ? STEP_IS_FULL : step->rewrites.failed;
+    return error != 0 ? error : step->full_at > 0 ? STEP_IS_FULL : 0;
 }
 
 /* Collects the step's rewrites. `*ret_is_busy` tells that the search index has ended the step early. */

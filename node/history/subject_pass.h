@@ -35,9 +35,8 @@ struct gs_subject_pass {
     struct gs_aside_cursor asides;
 };
 
-/* Adds a subject with its current cutoff in `erased`, if it has one. Add all erased subjects before the first step.
- * Returns 0 or GS_ENOMEM. */
-int gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id);
+/* Adds a subject with its current cutoff in `erased`, if it has one. Add all erased subjects before the first step. */
+void gs_subject_pass_add(struct gs_subject_pass *pass, struct gs_slice id);
 
 /* Runs a step of an active pass, on the store's thread. With `saves`, it also updates the note, as the last step always
  * does. A step that fails can be repeated. Errors: GS_EBUSY (an index, a reader or the audit log is in the way),

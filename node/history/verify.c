@@ -19,10 +19,13 @@
 
 enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, ENTRIES_PAGE = 256 };
 
+/* The records that are read ahead, so that the store can look up their aggregates together. */
+enum { WINDOW_RECORDS = 256, WINDOW_BYTES = 256 * 1024, WINDOW_KEYS = 256 };
+
 /* A backup runs beside a node, whose default budget leaves a third as much memory to the rest of the machine. */
 enum { STATES_SHARE_OF_BUDGET = 4 };
 
-#define REMEDY "; to repair this, stop the node and run globalstate verify --store URL --repair"
+#define REMEDY GS_VERIFY_REMEDY
 
 struct gap {
     uint64_t first, last;
@@ -35,6 +38,7 @@ struct aggregate {
     uint64_t first; /* that is not gone */
     uint64_t begin; /* the version of the kept state with which it begins: what comes before is counted only */
     uint64_t later; /* how many of its versions come after the end of the index */
+    uint64_t ahead; /* its version at the end of the window, or less if the window has its first event */
     uint64_t *kept; /* versions of which a state is kept, falling; owned */
     uint32_t kept_count, kept_capacity;
     struct gap *gaps; /* versions that were dropped from the index, rising; owned */
@@ -46,6 +50,14 @@ struct aggregate {
     uint64_t listed_sum, indexed_sum; /* of weight × seq, over its latest vector clock, and that at the index's end */
     bool is_foreign;                  /* its states may be outdated or deleted, so its events are only counted */
     uint8_t key[];
+};
+
+struct record {
+    int read_error, versions_error, decode_error;
+    struct gs_slice versions;
+    struct gs_record parts;
+    struct gs_batch_head head;
+    struct gs_event *events;
 };
 
 struct run {
@@ -61,7 +73,10 @@ struct run {
     uint64_t trusted;      /* the end of the prefix on which this run relies, or 0 */
     bool has_other_prefix; /* the log differs from the one that was verified earlier */
     bool has_versions;     /* that record has a version list, or must have one */
-    struct gs_arena arena; /* of the record that is looked at */
+    struct record *window; /* the record at position p is at p - window_first */
+    uint64_t window_first, window_end;
+    struct gs_arena arena; /* of the window */
+    struct gs_buffer keys; /* struct gs_history_key each, for the next announcement */
     struct gs_buffer record;
     struct gs_buffer versions;
     struct gs_kept_state kept;
@@ -104,10 +119,8 @@ static int list_kept(struct run *run, struct aggregate *aggregate, const struct 
         } else if (error != 0) {
             return error;
         } else {
-            if (gs_array_grow(NULL, &aggregate->kept, aggregate->kept_count, &aggregate->kept_capacity, 4,
-                              sizeof *aggregate->kept) != 0) {
-                return GS_ENOMEM;
-            }
+            gs_array_grow(NULL, &aggregate->kept, aggregate->kept_count, &aggregate->kept_capacity, 4,
+                          sizeof *aggregate->kept);
             aggregate->kept[aggregate->kept_count++] = run->kept.version;
             if (aggregate->trusted == 0 && run->trusted > 0 && run->kept.position <= run->trusted) {
                 aggregate->trusted = run->kept.version;
@@ -139,7 +152,8 @@ static int find_first(struct run *run, const struct gs_event_change *change, boo
     uint32_t count = 0;
     *ret_version = 0;
     if (from_list) {
-        return gs_version_number_read(&list, ret_version) == GS_ENOMEM ? GS_ENOMEM : 0;
+        (void)gs_version_number_read(&list, ret_version);
+        return 0;
     }
     if (run->position > run->report->indexed) { /* the index ends before all of the aggregate's retained events */
         int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, ret_version);
@@ -184,13 +198,13 @@ static int read_beginning(struct run *run, const struct aggregate *aggregate, co
     struct gs_history_reader *reader = run->verify->reader;
     if (aggregate->begin == 0) {
         *ret_state = gs_aggregate_new(NULL);
-        return *ret_state != NULL ? 0 : GS_ENOMEM;
+        return 0;
     }
     int error =
         reader->methods->state(reader, change->aggregate_type, change->aggregate_id, aggregate->begin, &run->kept);
     if (error == 0) {
         error = gs_aggregate_decode(run->kept.state.bytes, run->kept.state.length, NULL, ret_state);
-        error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+        error = error == 0 ? error : GS_ECORRUPT;
     }
     return error;
 }
@@ -225,16 +239,10 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
         return 0;
     }
     struct aggregate *aggregate = calloc(1, sizeof *aggregate + length);
-    if (aggregate == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(aggregate->key, bytes, length);
     aggregate->entry.key = gs_slice_make(aggregate->key, length);
     aggregate->first = 1;
-    if (gs_table_insert(&run->aggregates, &aggregate->entry) != 0) {
-        free(aggregate);
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&run->aggregates, &aggregate->entry);
     run->report->aggregates++;
     *ret_aggregate = aggregate;
     uint64_t first = 0;
@@ -253,30 +261,27 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
 
 static bool encodes_as(const struct gs_aggregate *aggregate, struct gs_slice bytes) {
     struct gs_buffer encoded = {0};
-    const bool is_equal = gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &encoded) == 0 &&
-                          gs_slice_compare(gs_slice_make(encoded.bytes, encoded.length), bytes) == 0;
+    gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &encoded);
+    const bool is_equal = gs_slice_compare(gs_slice_make(encoded.bytes, encoded.length), bytes) == 0;
     gs_buffer_close(&encoded);
     return is_equal;
 }
 
 /* Equal states have equal canonical bytes; what may be cleaned up, a kept state may lack. */
-static int is_same(const struct gs_aggregate *made, struct gs_slice kept, bool *ret_same) {
+static void is_same(const struct gs_aggregate *made, struct gs_slice kept, bool *ret_same) {
     struct gs_aggregate *other = NULL;
     struct gs_buffer left = {0};
     struct gs_buffer right = {0};
-    int error = gs_aggregate_decode(kept.bytes, kept.length, NULL, &other);
-    bool decodes = error == 0;
-    error = error == GS_ENOMEM ? error : 0;
+    bool decodes = gs_aggregate_decode(kept.bytes, kept.length, NULL, &other) == 0;
     if (decodes) {
-        error = gs_aggregate_encode(made, GS_ENCODE_CANONICAL, &left);
-        error = error != 0 ? error : gs_aggregate_encode(other, GS_ENCODE_CANONICAL, &right);
+        gs_aggregate_encode(made, GS_ENCODE_CANONICAL, &left);
+        gs_aggregate_encode(other, GS_ENCODE_CANONICAL, &right);
     }
     *ret_same = decodes &&
                 gs_slice_compare(gs_slice_make(left.bytes, left.length), gs_slice_make(right.bytes, right.length)) == 0;
     gs_buffer_close(&left);
     gs_buffer_close(&right);
     gs_aggregate_free(other);
-    return error;
 }
 
 /* The state that is kept of this version, against the one that the log makes. */
@@ -293,7 +298,7 @@ static int compare_kept(struct run *run, struct aggregate *aggregate, const stru
     error = error != 0 ? error : gs_verify_state_load(&run->memory, &aggregate->state);
     const struct gs_slice kept = gs_slice_make(run->kept.state.bytes, run->kept.state.length);
     if (error == 0 && !encodes_as(aggregate->state.aggregate, kept)) { /* most states have identical bytes */
-        error = is_same(aggregate->state.aggregate, kept, &same);
+        is_same(aggregate->state.aggregate, kept, &same);
     }
     if (!same) {
         find(run, "the checkpoint of %.*s at version %" PRIu64 ": it differs from the state rebuilt from the log",
@@ -379,7 +384,7 @@ static bool skip_version(struct gs_slice *list) {
     return error == 0;
 }
 
-static int count_dropped(struct gs_verify_report *report, gs_hlc clock) {
+static void count_dropped(struct gs_verify_report *report, gs_hlc clock) {
     char time[25];
     gs_hlc_format(clock, time);
     uint32_t at = 0;
@@ -387,34 +392,28 @@ static int count_dropped(struct gs_verify_report *report, gs_hlc clock) {
         at++;
     }
     if (at == report->dropped_count) {
-        if (gs_array_grow(NULL, &report->dropped, at, &report->dropped_capacity, 4, sizeof *report->dropped) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &report->dropped, at, &report->dropped_capacity, 4, sizeof *report->dropped);
         report->dropped[report->dropped_count++] = (struct gs_verify_month){.events = 0};
         memcpy(report->dropped[at].name, time, 7);
     }
     report->dropped[at].events++;
-    return 0;
 }
 
 /* The index is not to have the aggregate's newest version. */
-static int add_gap(struct aggregate *aggregate) {
+static void add_gap(struct aggregate *aggregate) {
     uint32_t count = aggregate->gap_count;
     if (count > 0 && aggregate->gaps[count - 1].last + 1 == aggregate->version) {
         aggregate->gaps[count - 1].last++;
-        return 0;
+        return;
     }
-    if (gs_array_grow(NULL, &aggregate->gaps, count, &aggregate->gap_capacity, 1, sizeof *aggregate->gaps) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &aggregate->gaps, count, &aggregate->gap_capacity, 1, sizeof *aggregate->gaps);
     aggregate->gaps[aggregate->gap_count++] = (struct gap){.first = aggregate->version, .last = aggregate->version};
-    return 0;
 }
 
 static int apply_events(struct run *run, uint64_t position, const struct gs_batch_head *head,
                         const struct gs_event *events) {
     const bool has_versions = run->has_versions;
-    struct gs_slice list = gs_slice_make(run->versions.bytes, run->versions.length);
+    struct gs_slice list = run->window[position - run->window_first].versions;
     const uint64_t own = gs_vector_seq(&run->numbers, &head->origin);
     bool agrees = !has_versions || own > 0;
     int error = 0;
@@ -428,13 +427,17 @@ static int apply_events(struct run *run, uint64_t position, const struct gs_batc
                 agrees = agrees && (!has_versions || skip_version(&list));
                 continue; /* the record is there for another aggregate's sake */
             }
-            error = dropped && !counted ? count_dropped(run->report, events[i].clock) : 0;
+            if (dropped && !counted) {
+                count_dropped(run->report, events[i].clock);
+            }
             counted = true;
-            error = error == 0 ? get_aggregate(run, &events[i].changes[j], dropped, list, &aggregate) : error;
+            error = get_aggregate(run, &events[i].changes[j], dropped, list, &aggregate);
             if (error == 0) {
                 aggregate->version++;
+                if (dropped) {
+                    add_gap(aggregate);
+                }
             }
-            error = error == 0 && dropped ? add_gap(aggregate) : error;
             if (error == 0 && has_versions) {
                 agrees = index_agrees(run, &list, aggregate, own, events[i].changes[j].delta.seq) && agrees;
             }
@@ -511,18 +514,89 @@ static int check_head(struct run *run, uint64_t position, const struct gs_batch_
     return 0;
 }
 
-static int check_record(struct run *run, uint64_t position) {
-    struct gs_record parts;
-    struct gs_batch_head head;
-    struct gs_event *events = NULL;
-    int error = gs_record_parse(gs_slice_make(run->record.bytes, run->record.length), &parts);
-    error = error != 0 ? error : gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &run->arena, &events);
-    if (error != 0) {
-        if (error != GS_ENOMEM) {
-            find(run, "record %" PRIu64 ": %s", position, gs_error_message(error));
+static void add_key(struct run *run, struct gs_history_key key) {
+    gs_buffer_append(&run->keys, &key, sizeof key);
+}
+
+static uint32_t count_keys(const struct run *run) {
+    return (uint32_t)(run->keys.length / sizeof(struct gs_history_key));
+}
+
+static void announce_keys(struct run *run) {
+    struct gs_history_reader *reader = run->verify->reader;
+    if (reader->methods->expect_keys != NULL) {
+        reader->methods->expect_keys(reader, (const void *)run->keys.bytes, count_keys(run));
+    }
+    run->keys.length = 0;
+}
+
+/* A change needs the store if it is its aggregate's first, or if it makes the version of a checkpointed state. */
+static void foresee(struct run *run, uint64_t position, const struct gs_event_change *change) {
+    uint8_t bytes[KEY_BYTES_MAX];
+    const struct gs_slice type = change->aggregate_type, id = change->aggregate_id;
+    if (run->verify->reader->methods->expect_keys == NULL || position <= gs_base_floor(&run->base, type)) {
+        return;
+    }
+    struct aggregate *aggregate = (struct aggregate *)gs_table_find(&run->aggregates, make_key(type, id, bytes));
+    if (aggregate == NULL) {
+        add_key(run, (struct gs_history_key){type, id, UINT64_MAX});
+    } else if (aggregate->kept_count > 0) {
+        aggregate->ahead = (aggregate->ahead > aggregate->version ? aggregate->ahead : aggregate->version) + 1;
+        if (aggregate->ahead == aggregate->kept[aggregate->kept_count - 1]) {
+            add_key(run, (struct gs_history_key){type, id, aggregate->ahead});
         }
-        return error == GS_ENOMEM ? error : 0;
+    }
+}
+
+static struct gs_slice copy_to_window(struct run *run, const struct gs_buffer *buffer) {
+    return gs_slice_make(gs_arena_copy(&run->arena, buffer->bytes, buffer->length), buffer->length);
+}
+
+static int decode(struct run *run, uint64_t position, struct record *record) {
+    int error = gs_record_parse(copy_to_window(run, &run->record), &record->parts);
+    error =
+        error != 0 ? error : gs_batch_parse_head(record->parts.batch.bytes, record->parts.batch.length, &record->head);
+    error = error != 0 ? error : gs_batch_decode(&record->head, &run->arena, &record->events);
+    for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
+        for (uint32_t j = 0; j < record->events[i].change_count; j++) {
+            foresee(run, position, &record->events[i].changes[j]);
+        }
+    }
+    return error;
+}
+
+static void read_window(struct run *run, uint64_t first, uint64_t last) {
+    struct gs_history_reader *reader = run->verify->reader;
+    size_t bytes = 0;
+    int error = 0;
+    gs_arena_close(&run->arena);
+    run->window = gs_arena_alloc(&run->arena, WINDOW_RECORDS * sizeof *run->window);
+    run->window_first = run->window_end = first;
+    while (error != GS_EIO && run->window_end <= last && run->window_end - first < WINDOW_RECORDS &&
+           bytes < WINDOW_BYTES && count_keys(run) < WINDOW_KEYS) {
+        const uint64_t position = run->window_end++;
+        struct record *record = &run->window[position - first];
+        *record = (struct record){};
+        run->record.length = run->versions.length = 0;
+        error = record->read_error = reader->methods->record(reader, position, &run->record);
+        if (error == 0) {
+            error = record->versions_error = reader->methods->versions(reader, position, &run->versions);
+            record->versions = copy_to_window(run, &run->versions);
+            record->decode_error = decode(run, position, record);
+        }
+        bytes += run->record.length;
+    }
+    announce_keys(run);
+}
+
+static int check_record(struct run *run, uint64_t position, const struct record *record) {
+    const struct gs_record parts = record->parts;
+    const struct gs_batch_head head = record->head;
+    struct gs_event *events = record->events;
+    int error = record->decode_error;
+    if (error != 0) {
+        find(run, "record %" PRIu64 ": %s", position, gs_error_message(error));
+        return 0;
     }
     error = check_head(run, position, &head);
     if (gs_record_attach(&parts, events, head.count) != 0) {
@@ -536,11 +610,9 @@ static int check_record(struct run *run, uint64_t position) {
 }
 
 static int look_at(struct run *run, uint64_t position) {
-    struct gs_history_reader *reader = run->verify->reader;
     run->position = position;
-    run->record.length = 0;
-    run->versions.length = 0;
-    int error = reader->methods->record(reader, position, &run->record);
+    const struct record *record = &run->window[position - run->window_first];
+    int error = record->read_error;
     if (error == GS_ENOTFOUND && position <= run->base.position) {
         run->report->gone++;
         return 0;
@@ -552,7 +624,7 @@ static int look_at(struct run *run, uint64_t position) {
         return 0;
     }
     if (error == 0) { /* SQLite stores version lists ahead of the rest of the index */
-        error = reader->methods->versions(reader, position, &run->versions);
+        error = record->versions_error;
         run->has_versions = error == 0 || position <= run->report->indexed;
         if (error == GS_ENOTFOUND && run->has_versions) {
             find(run, "record %" PRIu64 ": the index does not contain it" REMEDY, position);
@@ -560,9 +632,8 @@ static int look_at(struct run *run, uint64_t position) {
         error = error == GS_ENOTFOUND ? 0 : error;
     }
     if (error == 0) {
-        error = check_record(run, position);
+        error = check_record(run, position, record);
     }
-    gs_arena_close(&run->arena);
     run->report->records++;
     return error;
 }
@@ -582,6 +653,8 @@ static void close_run(struct run *run) {
     gs_vector_close(&run->heads);
     gs_vector_close(&run->numbers);
     gs_base_close(&run->base);
+    gs_arena_close(&run->arena);
+    gs_buffer_close(&run->keys);
     gs_buffer_close(&run->record);
     gs_buffer_close(&run->versions);
     gs_buffer_close(&run->kept.state);
@@ -603,12 +676,17 @@ static uint64_t pass_gaps(const struct aggregate *aggregate, uint32_t *gap, uint
     return next;
 }
 
+static struct gs_history_key key_of(const struct gs_table_entry *entry) {
+    const uint8_t *name = entry->key.bytes;
+    const size_t slash = (size_t)((const uint8_t *)memchr(name, '/', entry->key.length) - name);
+    return (struct gs_history_key){.type = gs_slice_make(name, slash),
+                                   .id = gs_slice_make(name + slash + 1, entry->key.length - slash - 1)};
+}
+
 /* The index has each version of an aggregate up to its end exactly once, except for those that were dropped. */
 static int check_entries(struct run *run, const struct aggregate *aggregate) {
     struct gs_history_reader *reader = run->verify->reader;
-    const uint8_t *slash = memchr(aggregate->key, '/', aggregate->entry.key.length);
-    struct gs_slice type = gs_slice_make(aggregate->key, (size_t)(slash - aggregate->key));
-    struct gs_slice id = gs_slice_make(slash + 1, aggregate->entry.key.length - type.length - 1);
+    const struct gs_slice type = key_of(&aggregate->entry).type, id = key_of(&aggregate->entry).id;
     struct gs_history_entry *entries = malloc(ENTRIES_PAGE * sizeof *entries);
     struct gs_history_range range = {.first = 0, .last = UINT64_MAX};
     uint64_t next = aggregate->first;
@@ -616,7 +694,7 @@ static int check_entries(struct run *run, const struct aggregate *aggregate) {
     uint32_t gap = 0;
     uint64_t sum = 0;
     bool agrees = true;
-    int error = entries == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     while (error == 0 && agrees && count == ENTRIES_PAGE) {
         error = reader->methods->entries(reader, type, id, &range, entries, ENTRIES_PAGE, &count);
         for (uint32_t i = 0; error == 0 && agrees && i < count; i++) {
@@ -672,7 +750,7 @@ static int fits_state(struct run *run, const struct gs_keep_state *row, const st
         *fits = *fits && (seq == 0 || seq == vector->pairs[i].seq);
     }
     gs_aggregate_free(state);
-    return error == GS_EIO || error == GS_ENOMEM ? error : 0;
+    return error == GS_EIO ? error : 0;
 }
 
 /* In SQLite, the row can be older or newer than the end of the index. */
@@ -682,7 +760,7 @@ static int check_index_row(void *context, struct gs_keep_state *row, struct gs_s
     struct gs_version_vector vector = {0};
     int error = gs_version_vector_read(&bytes, &vector);
     bool fits = error == 0 && bytes.length == 0 && look_up(run, row, &aggregate);
-    error = error == GS_ENOMEM ? error : 0;
+    error = 0;
     if (fits && aggregate != NULL) {
         const bool is_at_end =
             row->version == aggregate->version - aggregate->later && row->version >= aggregate->first;
@@ -744,9 +822,16 @@ static int read_numbers(struct run *run) {
 
 /* Kept states that no version of the log came to, and versions that are missing from the index. */
 static int check_aggregates(struct run *run) {
+    struct gs_table_entry *ahead = gs_table_next(&run->aggregates, NULL);
     int error = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&run->aggregates, NULL); error == 0 && entry != NULL;
+    for (struct gs_table_entry *entry = ahead; error == 0 && entry != NULL;
          entry = gs_table_next(&run->aggregates, entry)) {
+        if (entry == ahead) {
+            for (; ahead != NULL && count_keys(run) < WINDOW_KEYS; ahead = gs_table_next(&run->aggregates, ahead)) {
+                add_key(run, key_of(ahead));
+            }
+            announce_keys(run);
+        }
         const struct aggregate *aggregate = (const struct aggregate *)entry;
         error = check_entries(run, aggregate);
         if (!aggregate->is_foreign && aggregate->newest_kept < aggregate->low_version) {
@@ -772,32 +857,29 @@ static int begin_at_base(struct run *run) {
 }
 
 /* The newest hash of an origin covers all of its earlier events. */
-static int hash_heads(const struct run *run, gs_hash *ret_hash) {
+static void hash_heads(const struct run *run, gs_hash *ret_hash) {
     struct gs_buffer bytes = {0};
     gs_buffer_byte(&bytes, run->verify->trust != NULL ? 1 : 0);
     for (uint32_t i = 0; i < run->heads.count; i++) {
         gs_buffer_append(&bytes, run->heads.heads[i].hash.bytes, GS_HASH_SIZE);
     }
-    const int error = bytes.failed;
     gs_hash_bytes("gs-verified-v1", bytes.bytes, bytes.length, ret_hash);
     gs_buffer_close(&bytes);
-    return error;
 }
 
 /* Runs after each record. Up to the base, the heads are incomplete, so no prefix ends there. */
-static int note_prefix(struct run *run) {
+static void note_prefix(struct run *run) {
     gs_hash heads;
     const bool is_settled = run->position == run->verify->settled && run->position > run->base.position;
     if (!is_settled && run->position != run->trusted) {
-        return 0;
+        return;
     }
-    const int error = hash_heads(run, &heads);
+    hash_heads(run, &heads);
     if (is_settled) {
         run->report->verified = (struct gs_verified_prefix){.position = run->position, .heads = heads};
     }
     run->has_other_prefix =
         run->position == run->trusted && memcmp(&heads, &run->verify->earlier.heads, sizeof heads) != 0;
-    return error;
 }
 
 static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_verify_report *ret_report,
@@ -813,11 +895,16 @@ static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_
     ret_report->base = run.base.position;
     ret_report->verified_earlier = run.trusted = trusted > run.base.position && trusted <= last ? trusted : 0;
     for (uint64_t position = 1; error == 0 && !run.has_other_prefix && position <= last; position++) {
+        if (position >= run.window_end) {
+            read_window(&run, position, last);
+        }
         if (position == run.base.position + 1) {
             error = begin_at_base(&run);
         }
         error = error == 0 ? look_at(&run, position) : error;
-        error = error == 0 ? note_prefix(&run) : error;
+        if (error == 0) {
+            note_prefix(&run);
+        }
         verify->progress(verify->context, position);
     }
     name_unproved(&run);
@@ -832,7 +919,7 @@ static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_
     ret_report->origins = run.heads.count;
     *ret_has_other_prefix = run.has_other_prefix;
     close_run(&run);
-    return error != 0 ? error : ret_report->named.failed;
+    return error;
 }
 
 int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_report) {

@@ -55,6 +55,7 @@ struct gs_verify_report {
 };
 void gs_verify_report_close(struct gs_verify_report *report);
 
+#define GS_VERIFY_REMEDY "; to repair this, stop the node and run globalstate verify --store URL --repair"
 #define GS_VERIFY_LACKS_KEY \
     "the trust file is missing the key of a region whose batches are in the log; correct it, and repeat the command"
 
@@ -72,7 +73,7 @@ struct gs_verify {
     void *context;
 };
 
-/* 0 when all was looked at, whatever was found; GS_EIO, GS_ENOMEM when it could not be. */
+/* 0 when all was looked at, whatever was found; GS_EIO when it could not be. */
 int gs_verify_run(const struct gs_verify *verify, struct gs_verify_report *ret_report);
 
 #endif

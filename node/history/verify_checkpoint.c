@@ -47,7 +47,7 @@ static int check_kept(struct gs_history_reader *reader, const struct gs_log_span
     struct gs_problem *problem = &checkpoint->damage;
     const bool is_truncated = span->base > 0;
     int error = reader->methods->visit_kept(reader, span, &visitor, problem);
-    if (error == GS_ESTORE || error == GS_EIO || error == GS_ENOMEM) {
+    if (error == GS_ESTORE || error == GS_EIO) {
         return error;
     }
     const char *mismatch = error == 0 ? gs_manifest_check_end(&checkpoint->manifest) : NULL;

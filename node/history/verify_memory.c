@@ -97,8 +97,8 @@ void gs_verify_state_release(struct gs_verify_memory *memory, struct gs_verify_s
 
 static int spill(struct gs_verify_memory *memory, struct gs_verify_state *state) {
     struct gs_buffer encoded = {0};
-    int error = gs_aggregate_encode(state->aggregate, GS_ENCODE_FULL, &encoded);
-    error = error != 0 ? error : prepare_slot(memory, state, encoded.length);
+    gs_aggregate_encode(state->aggregate, GS_ENCODE_FULL, &encoded);
+    int error = prepare_slot(memory, state, encoded.length);
     error = error != 0 ? error : append_to_slot(memory, state, &encoded);
     gs_buffer_close(&encoded);
     if (error == 0) {
@@ -133,9 +133,6 @@ int gs_verify_state_load(struct gs_verify_memory *memory, struct gs_verify_state
         return 0;
     }
     uint8_t *bytes = malloc(state->slot.length);
-    if (bytes == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_aggregate *aggregate = NULL;
     int error = read_slot(memory, state, bytes);
     error = error != 0 ? error : gs_aggregate_decode(bytes, state->slot.state_length, NULL, &aggregate);
@@ -168,8 +165,8 @@ int gs_verify_state_apply(struct gs_verify_memory *memory, struct gs_verify_stat
     if (error != 0 || state->aggregate == NULL) {
         return error;
     }
-    error = gs_aggregate_apply(state->aggregate, delta);
-    error = error != 0 ? error : memory->packer.error;
+    gs_aggregate_apply(state->aggregate, delta);
+    error = memory->packer.error;
     if (error != 0) {
         return error;
     }

@@ -7,7 +7,7 @@
 #include "node/store/store.h"
 
 /* The log and the checkpoint must be intact, and the store must have no open reader. If the repair is interrupted, it
- * can be repeated, and a node completes the index. Returns 0, GS_ENOMEM or an error of the store. */
+ * can be repeated, and a node completes the index. Returns 0 or an error of the store. */
 int gs_verify_repair(const struct gs_store_engine *engine, struct gs_store *store);
 
 #endif

@@ -142,10 +142,11 @@ static void put(struct gs_insight_feed *feed, struct parcel *parcel) {
 
 void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector *stored, uint64_t now_ms) {
     struct parcel *parcel = calloc(1, sizeof *parcel);
-    if (parcel == NULL || gs_vector_copy(&parcel->stored, stored) != 0) {
+    if (parcel == NULL) {
         free(parcel);
         return; /* the next events of each origin show what is missing */
     }
+    gs_vector_copy(&parcel->stored, stored);
     parcel->is_start = true;
     parcel->now_ms = now_ms;
     put(feed, parcel);

@@ -11,8 +11,8 @@ struct gs_access_loss {
 };
 
 /* Returns the point at which a player lost read access, according to `change`. The caller releases the result's
- * `state`, which is NULL when out of memory. If `change` grants access, the player must have lost it at an unknown
- * earlier point, so the result allows no version to be read. */
+ * `state`, which is. If `change` grants access, the player must have lost it at an unknown earlier point, so the result
+ * allows no version to be read. */
 struct gs_access_loss gs_access_loss_from(const struct gs_reader_change *change);
 
 /* Returns true if `loss` is obsolete: `change` was reported later but comes earlier in the aggregate's history, so the

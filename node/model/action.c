@@ -27,7 +27,7 @@ static int reject_member(struct gs_slice name, const char *detail, struct gs_pro
     struct gs_buffer field = {0};
     gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, &field);
     gs_buffer_byte(&field, '\0');
-    (void)gs_problem_set(problem, GS_EINVAL, field.failed == 0 ? (const char *)field.bytes : NULL, "%s", detail);
+    (void)gs_problem_set(problem, GS_EINVAL, (const char *)field.bytes, "%s", detail);
     gs_buffer_close(&field);
     return GS_EINVAL;
 }

@@ -50,7 +50,7 @@ enum gs_action_change { GS_ACTION_DEFINED, GS_ACTION_CALLED /* only `stats` has 
 int gs_action_check_name(struct gs_slice name, struct gs_problem *problem);
 
 /* Parses the canonical body of PUT /actions/{name}, without compiling it. The result is in `arena`, and borrows from
- * `document`. Returns 0, GS_EINVAL, GS_ETOOBIG or GS_ENOMEM; the problem points to the offending member. */
+ * `document`. Returns 0, GS_EINVAL or GS_ETOOBIG; the problem points to the offending member. */
 int gs_action_definition_read(struct gs_slice document, struct gs_arena *arena,
                               struct gs_action_definition *ret_definition, struct gs_problem *problem);
 

@@ -19,7 +19,6 @@ static void drop_oldest(struct gs_claims *claims) {
     free(claim);
 }
 
-/* NULL when out of memory. */
 static struct gs_claim *obtain(struct gs_claims *claims, uint64_t counter, uint64_t hash) {
     const uint64_t key[2] = {counter, hash};
     struct gs_claim *claim = (struct gs_claim *)gs_table_find(&claims->table, gs_slice_make(key, sizeof key));
@@ -30,33 +29,23 @@ static struct gs_claim *obtain(struct gs_claims *claims, uint64_t counter, uint6
         drop_oldest(claims);
     }
     claim = malloc(sizeof *claim);
-    if (claim == NULL) {
-        return NULL;
-    }
     *claim = (struct gs_claim){.key = {counter, hash}};
     claim->entry.key = gs_slice_make(claim->key, sizeof claim->key);
-    if (gs_table_insert(&claims->table, &claim->entry) != 0) {
-        free(claim);
-        return NULL;
-    }
+    gs_table_insert(&claims->table, &claim->entry);
     *(claims->oldest != NULL ? &claims->newest->newer : &claims->oldest) = claim;
     claims->newest = claim;
     return claim;
 }
 
-int gs_claims_add(struct gs_claims *claims, uint64_t counter, const struct gs_change *change, int64_t *ret_gain) {
+void gs_claims_add(struct gs_claims *claims, uint64_t counter, const struct gs_change *change, int64_t *ret_gain) {
     int64_t gain = gs_change_gain(change);
     const uint64_t hash = gain > 0 ? gs_change_claim(change) : 0;
     if (hash != 0) {
         struct gs_claim *claim = obtain(claims, counter, hash);
-        if (claim == NULL) {
-            return GS_ENOMEM;
-        }
         gain = gain > claim->amount ? gain - claim->amount : 0;
         claim->amount += gain;
     }
     *ret_gain = gain;
-    return 0;
 }
 
 void gs_claims_close(struct gs_claims *claims) {

@@ -20,8 +20,8 @@ struct gs_claims {
 
 /* Sets `*ret_gain` to the amount that `change` adds to a counter, and records the change if it is a grant. A repeated
  * grant adds only what exceeds its greatest earlier amount, so the total does not depend on the order of calls.
- * `counter` is any number that distinguishes the caller's counters. Returns 0 or GS_ENOMEM. */
-int gs_claims_add(struct gs_claims *claims, uint64_t counter, const struct gs_change *change, int64_t *ret_gain);
+ * `counter` is any number that distinguishes the caller's counters. */
+void gs_claims_add(struct gs_claims *claims, uint64_t counter, const struct gs_change *change, int64_t *ret_gain);
 void gs_claims_close(struct gs_claims *claims);
 
 #endif

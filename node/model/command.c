@@ -16,9 +16,6 @@ struct write_command {
 
 static struct gs_command *new_write(void) {
     struct write_command *write = malloc(sizeof *write);
-    if (write == NULL) {
-        return NULL;
-    }
     gs_local_memory_init(&write->local, write->block, sizeof write->block);
     memset(&write->command, 0, sizeof write->command);
     write->command.kind = GS_COMMAND_WRITE;
@@ -32,21 +29,17 @@ struct gs_command *gs_command_new(enum gs_command_kind kind) {
         return new_write();
     }
     struct gs_command *command = calloc(1, sizeof *command);
-    if (command != NULL) {
-        command->kind = kind;
-    }
+    command->kind = kind;
     return command;
 }
 
 struct gs_action_call *gs_command_add_call(struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     struct gs_action_call *call = gs_arena_alloc(&command->arena, sizeof *call);
-    if (call != NULL) {
-        *call = (struct gs_action_call){.progress.arena.memory = command->arena.memory};
-        command->request.write.call = call;
-        command->request.write.writes = &call->write;
-        command->request.write.count = 1;
-    }
+    *call = (struct gs_action_call){.progress.arena.memory = command->arena.memory};
+    command->request.write.call = call;
+    command->request.write.writes = &call->write;
+    command->request.write.count = 1;
     return call;
 }
 

@@ -76,11 +76,12 @@ struct gs_command {
     uint32_t waits_max; /* the command does not wait for other regions if this many commands already do */
     /* When the client needs the result, or 0. A command that cannot meet it is shed (node/core/waits/deadlines.h). */
     uint64_t deadline_mono_ms;
-    bool limits_loads; /* a read or write fails with GS_ETOOBIG if its evicted states do not fit into the cache */
-    bool is_shed;      /* a GS_EOVERLOADED of the command or of its writes is caused by load, and not by a fault */
+    bool limits_loads;   /* a read or write fails with GS_ETOOBIG if its evicted states do not fit into the cache */
+    bool is_independent; /* the caller does not wait for one response to send the next write (core/log/beat.h) */
+    bool is_shed;        /* a GS_EOVERLOADED of the command or of its writes is caused by load, and not by a fault */
 
-    /* 0, or the reason why the whole command failed. Any kind can fail with GS_EOVERLOADED, GS_ESTORE, GS_ESHUTDOWN,
-     * GS_ENOMEM or GS_EBUSY (the node is starting). */
+    /* 0, or the reason why the whole command failed. Any kind can fail with GS_EOVERLOADED, GS_ESTORE, GS_ESHUTDOWN or
+     * GS_EBUSY (the node is starting). */
     int error;
     struct gs_problem problem; /* the details of the failure; valid only if `problem.code` equals `error` */
     struct gs_home_shown home; /* the unreachable owner region, if `error` is GS_EHOME */
@@ -145,7 +146,7 @@ static inline int gs_command_shed(struct gs_command *command) {
     return GS_EOVERLOADED;
 }
 
-/* Allocates a command of this kind, with all other members zero. Returns NULL when out of memory. */
+/* Allocates a command of this kind, with all other members zero. */
 struct gs_command *gs_command_new(enum gs_command_kind kind);
 /* Charges the current size of the documents in a read's or write's result to the player's budget (`command->meter`). A
  * total below GS_VIEW_LARGE counts as 0. */

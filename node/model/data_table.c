@@ -34,13 +34,12 @@ static int read_range(const struct gs_data_table *table, uint64_t at, uint64_t l
         at += taken;
         length -= taken;
     }
-    return out->failed;
+    return 0;
 }
 
 /* Replaces the contents of `table->scratch`. */
 static int load(struct gs_data_table *table, uint64_t at, uint64_t length) {
     table->scratch.length = 0;
-    table->scratch.failed = 0;
     return read_range(table, at, length, &table->scratch);
 }
 
@@ -66,9 +65,6 @@ static int read_directory(struct gs_data_table *table) {
     table->lacks_indexes = gs_read_bool(&reader);
     table->column_count = gs_read_array(&reader, UINT32_MAX);
     table->columns = calloc((size_t)table->column_count + 1, sizeof *table->columns);
-    if (table->columns == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < table->column_count; i++) {
         table->columns[i] = gs_read_value(&reader);
     }
@@ -138,8 +134,7 @@ int gs_data_table_select(struct gs_data_table *table, struct gs_slice column, st
         gs_write_int(&whole, integer);
         value = gs_contents_of(&whole);
     }
-    int error = reader.error != 0 ? GS_EFORMAT : whole.failed;
-    error = error != 0 ? error : probe(table, slots, slot_count, value, ret_rows);
+    const int error = reader.error != 0 ? GS_EFORMAT : probe(table, slots, slot_count, value, ret_rows);
     gs_buffer_close(&whole);
     return error;
 }
@@ -152,18 +147,13 @@ int gs_data_table_find(struct gs_data_table *table, struct gs_slice id, struct g
     } else {
         gs_write_str(&value, id.bytes, id.length);
     }
-    const int error = value.failed != 0
-                          ? value.failed
-                          : gs_data_table_select(table, gs_characters_of("id"), gs_contents_of(&value), ret_rows);
+    const int error = gs_data_table_select(table, gs_characters_of("id"), gs_contents_of(&value), ret_rows);
     gs_buffer_close(&value);
     return error;
 }
 
 static int validate(const struct gs_buffer *out, size_t start) {
     struct gs_reader reader;
-    if (out->failed != 0) {
-        return out->failed;
-    }
     gs_reader_init(&reader, out->bytes + start, out->length - start);
     reader.nodes_left = UINT32_MAX;
     (void)gs_read_value(&reader);

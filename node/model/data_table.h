@@ -25,7 +25,7 @@ enum {
 };
 
 /* Writes the image to the empty buffer `out`. `rows` is a canonical array of maps, without floats that are whole. Their
- * members `id` are distinct, and are all strings or all integers. Returns 0, GS_ENOMEM or GS_ETOOBIG. */
+ * members `id` are distinct, and are all strings or all integers. Returns 0 or GS_ETOOBIG. */
 int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out);
 /* Returns a lower bound of the bytes that one of these rows adds to the image. */
 size_t gs_data_table_row_bytes(struct gs_slice row);
@@ -49,7 +49,7 @@ struct gs_data_rows {
     uint32_t place; /* 0 for all rows of the table; otherwise private */
 };
 
-/* These functions return 0, GS_ENOMEM, GS_EFORMAT or an error of `page`. */
+/* These functions return 0, GS_EFORMAT or an error of `page`. */
 int gs_data_table_open(struct gs_data_table *table);
 /* `value` is a canonical scalar. Returns GS_ETOOBIG for a nested column beyond GS_DATA_NESTED_MAX. */
 int gs_data_table_select(struct gs_data_table *table, struct gs_slice column, struct gs_slice value,

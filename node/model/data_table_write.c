@@ -44,7 +44,7 @@ static void write_word(struct gs_buffer *out, size_t word) {
     gs_buffer_append(out, bytes, sizeof bytes);
 }
 
-/* Returns NULL if the column is not indexed, or after setting `builder->error`. */
+/* Returns NULL if the column is not indexed. */
 static struct column *get_column(struct builder *builder, struct gs_slice name, bool is_nested) {
     struct column *column = (struct column *)gs_table_find(&builder->by_name, name);
     if (column != NULL || (is_nested && builder->nested_count == GS_DATA_NESTED_MAX)) {
@@ -53,12 +53,9 @@ static struct column *get_column(struct builder *builder, struct gs_slice name, 
     const struct column fresh = {
         .entry.key = gs_slice_make(gs_arena_copy(&builder->arena, name.bytes, name.length), name.length)};
     column = gs_arena_copy(&builder->arena, &fresh, sizeof fresh);
-    if (column == NULL || fresh.entry.key.bytes == NULL || gs_table_insert(&builder->by_name, &column->entry) != 0 ||
-        gs_arena_grow(&builder->arena, (void *)&builder->columns, builder->count, &builder->capacity, 16,
-                      sizeof(struct column *)) != 0) {
-        builder->error = GS_ENOMEM;
-        return NULL;
-    }
+    gs_table_insert(&builder->by_name, &column->entry);
+    gs_arena_grow(&builder->arena, (void *)&builder->columns, builder->count, &builder->capacity, 16,
+                  sizeof(struct column *));
     builder->nested_count += is_nested ? 1 : 0;
     builder->columns[builder->count++] = column;
     return column;
@@ -77,10 +74,8 @@ static void index_value(struct builder *builder, uint32_t row, struct gs_slice v
     struct column *column = kind != GS_KIND_MAP && kind != GS_KIND_ARRAY
                                 ? get_column(builder, gs_contents_of(&builder->name), is_nested)
                                 : NULL;
-    if (column != NULL &&
-        gs_array_grow(NULL, &column->cells, column->count, &column->capacity, 16, sizeof(struct cell)) != 0) {
-        builder->error = GS_ENOMEM;
-    } else if (column != NULL) {
+    if (column != NULL) {
+        gs_array_grow(NULL, &column->cells, column->count, &column->capacity, 16, sizeof(struct cell));
         column->cells[column->count++] =
             (struct cell){.row = row, .at = (uint32_t)at, .length = (uint32_t)value.length};
     }
@@ -130,10 +125,6 @@ static void write_index(struct builder *builder, struct column *column) {
     struct gs_buffer *out = builder->out;
     column->slot_count = 2 * column->count + 1;
     uint32_t *slots = malloc(column->slot_count * sizeof *slots);
-    if (slots == NULL) {
-        builder->error = GS_ENOMEM;
-        return;
-    }
     const uint32_t distinct = group_cells(out, column, slots);
     column->slot_count = distinct + distinct / 2 + 1;
     (void)group_cells(out, column, slots);
@@ -146,7 +137,7 @@ static void write_index(struct builder *builder, struct column *column) {
                 write_word(out, 0);
             }
         }
-        if (first->count > 1 && out->failed == 0) {
+        if (first->count > 1) {
             put_word(out->bytes + first->next, column->cells[i].row);
             first->next += 4;
         }
@@ -176,8 +167,7 @@ static bool write_ids(struct builder *builder, struct gs_slice rows) {
     struct gs_slice *ids = gs_arena_alloc(&builder->arena, ((size_t)row.left + 1) * sizeof *ids);
     uint32_t count = 0;
     bool are_integers = false;
-    builder->error = ids != NULL ? builder->error : GS_ENOMEM;
-    while (builder->error == 0 && gs_items_next(&row)) {
+    while (gs_items_next(&row)) {
         const struct gs_slice id = gs_map_get(row.value, "id");
         ids[count] = gs_item_text(id);
         are_integers = gs_value_kind(id) == GS_KIND_INT;
@@ -187,14 +177,12 @@ static bool write_ids(struct builder *builder, struct gs_slice rows) {
             ids[count].length = builder->name.length;
             ids[count].bytes = gs_arena_copy(&builder->arena, builder->name.bytes, builder->name.length);
         }
-        builder->error = ids[count++].bytes != NULL ? 0 : GS_ENOMEM;
+        count++;
     }
-    if (builder->error == 0 && ids != NULL) {
-        qsort(ids, count, sizeof *ids, compare_slices);
-        gs_write_array(builder->out, count);
-        for (uint32_t i = 0; i < count; i++) {
-            gs_write_str(builder->out, ids[i].bytes, ids[i].length);
-        }
+    qsort(ids, count, sizeof *ids, compare_slices);
+    gs_write_array(builder->out, count);
+    for (uint32_t i = 0; i < count; i++) {
+        gs_write_str(builder->out, ids[i].bytes, ids[i].length);
     }
     return are_integers;
 }
@@ -216,7 +204,7 @@ static void write_sections(struct builder *builder, struct gs_slice rows, struct
     if (builder->count > 0) {
         qsort((void *)builder->columns, builder->count, sizeof(struct column *), compare_columns);
     }
-    for (uint32_t i = 0; i < builder->count && builder->error == 0 && out->failed == 0; i++) {
+    for (uint32_t i = 0; i < builder->count && builder->error == 0; i++) {
         write_index(builder, builder->columns[i]);
     }
     const size_t directory = out->length;
@@ -260,7 +248,6 @@ int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out) {
     struct builder builder = {.out = out};
     struct gs_buffer offsets = {0};
     write_sections(&builder, rows, &offsets);
-    const bool has_failed = (out->failed | offsets.failed | builder.stored.failed | builder.name.failed) != 0;
     for (uint32_t i = 0; i < builder.count; i++) {
         gs_memory_free(NULL, builder.columns[i]->cells, builder.columns[i]->capacity * sizeof(struct cell));
     }
@@ -269,5 +256,5 @@ int gs_data_table_write(struct gs_slice rows, struct gs_buffer *out) {
     gs_buffer_close(&builder.name);
     gs_table_close(&builder.by_name);
     gs_arena_close(&builder.arena);
-    return builder.error != 0 ? builder.error : has_failed ? GS_ENOMEM : 0;
+    return builder.error;
 }

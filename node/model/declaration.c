@@ -11,14 +11,14 @@
 
 /* Puts `name` in front of the problem's field, so that the path grows as an error returns. */
 static int blame(int error, struct gs_slice name, struct gs_problem *problem) {
-    if (error == 0 || error == GS_ENOMEM || problem == NULL) {
+    if (error == 0 || problem == NULL) {
         return error;
     }
     const struct gs_problem cause = *problem;
     struct gs_buffer field = {0};
     gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, &field);
     gs_buffer_append(&field, cause.field, strlen(cause.field) + 1);
-    (void)gs_problem_set(problem, error, field.failed == 0 ? (const char *)field.bytes : NULL, "%s", cause.detail);
+    (void)gs_problem_set(problem, error, (const char *)field.bytes, "%s", cause.detail);
     gs_buffer_close(&field);
     return error;
 }
@@ -53,7 +53,7 @@ static int read_members(const struct reading *reading, struct gs_slice map, unsi
                               GS_ACTION_DECLARATIONS_MAX, GS_ACTION_DECLARATIONS_BYTES_MAX);
     }
     struct gs_declaration *members = gs_arena_alloc(reading->arena, (count + 1) * sizeof *members);
-    int error = members == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
         const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         const bool is_wildcard = depth > 0 && gs_slice_is(name, "*"); /* an argument may have this name */
@@ -147,7 +147,7 @@ static int read_contents(const struct reading *reading, struct gs_slice items, s
         return 0;
     }
     struct gs_declaration *item = gs_arena_alloc(reading->arena, sizeof *item);
-    const int error = item == NULL ? GS_ENOMEM : read_declaration(reading, NAME("items"), items, depth, item);
+    const int error = read_declaration(reading, NAME("items"), items, depth, item);
     into->items = item;
     if (error == 0 && into->kinds != GS_DECLARES_LIST) {
         settle_wildcard(items, item);
@@ -177,10 +177,6 @@ static int read_declaration(const struct reading *reading, struct gs_slice name,
     return blame(error, name, reading->problem);
 }
 
-static int name_out_of_memory(int error, struct gs_problem *problem) {
-    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
-}
-
 int gs_declarations_read(const char *name, struct gs_slice map, struct gs_arena *arena, struct gs_declaration *ret_root,
                          struct gs_problem *problem) {
     struct gs_declaration root = {.kinds = GS_DECLARES_OBJECT};
@@ -188,7 +184,7 @@ int gs_declarations_read(const char *name, struct gs_slice map, struct gs_arena 
     if (error == 0) {
         *ret_root = root;
     }
-    return name_out_of_memory(blame(error, NAME(name), problem), problem);
+    return blame(error, NAME(name), problem);
 }
 
 /* True if a member is declared as a collection. */
@@ -223,14 +219,14 @@ static int visit(struct walk *walk, const struct gs_declaration *declaration, st
 static int visit_scalar(struct walk *walk, const struct gs_schema_field *rule, struct gs_slice value) {
     struct gs_violations violations = {.arena = walk->arena};
     int64_t integer = 0;
-    const int error = gs_value_rule_check(rule, value, &violations);
+    gs_value_rule_check(rule, value, &violations);
     if (violations.count > 0) {
         return reject("", violations.items[0].detail, walk->problem);
     }
     if (rule->value == GS_SCHEMA_INTEGER && gs_value_kind(value) == GS_KIND_DOUBLE && gs_whole_read(value, &integer)) {
         gs_write_int(replace(walk, value), integer);
     }
-    return error;
+    return 0;
 }
 
 static int reject_unknown(struct walk *walk, const struct gs_declaration *object, struct gs_reader reader,
@@ -322,10 +318,8 @@ int gs_declarations_apply(const struct gs_declaration *root, enum gs_declared_us
     int error = has_work ? visit(&walk, root, *value) : 0;
     if (error == 0 && walk.rest != value->bytes) {
         (void)replace(&walk, gs_slice_make(value->bytes + value->length, 0));
-        const void *copy = walk.copy.failed == 0 ? gs_arena_copy(arena, walk.copy.bytes, walk.copy.length) : NULL;
-        *value = copy != NULL ? gs_slice_make(copy, walk.copy.length) : *value;
-        error = copy != NULL ? 0 : GS_ENOMEM;
+        *value = gs_slice_make(gs_arena_copy(arena, walk.copy.bytes, walk.copy.length), walk.copy.length);
     }
     gs_buffer_close(&walk.copy);
-    return name_out_of_memory(error, problem);
+    return error;
 }

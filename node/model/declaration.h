@@ -25,7 +25,7 @@ struct gs_declaration {
 };
 
 /* Parses `map`, the canonical value of the definition's member `name`, as one object. The result is in `arena`, and
- * borrows from `map`. Returns 0, GS_EINVAL, GS_ETOOBIG or GS_ENOMEM; the problem points to the offending member. */
+ * borrows from `map`. Returns 0, GS_EINVAL or GS_ETOOBIG; the problem points to the offending member. */
 int gs_declarations_read(const char *name, struct gs_slice map, struct gs_arena *arena, struct gs_declaration *ret_root,
                          struct gs_problem *problem);
 
@@ -36,8 +36,8 @@ enum gs_declared_use {
 };
 
 /* Validates the canonical `*value`; a zeroed `root` accepts anything. If it has an integer argument as a float, or an
- * empty table of Lua as the other kind of collection, `*value` is replaced with a corrected copy in `arena`. Returns 0,
- * GS_ENOMEM, or GS_EINVAL with the JSON Pointer of the offending value as the problem's field. */
+ * empty table of Lua as the other kind of collection, `*value` is replaced with a corrected copy in `arena`. Returns 0
+ * or GS_EINVAL with the JSON Pointer of the offending value as the problem's field. */
 int gs_declarations_apply(const struct gs_declaration *root, enum gs_declared_use use, struct gs_arena *arena,
                           struct gs_slice *value, struct gs_problem *problem);
 

@@ -45,8 +45,8 @@ struct spending {
 };
 
 /* Applies operations that another region will write. It takes the rights that it lacks from `holder`, which may be
- * NULL, or from the pool. Returns 0 or GS_ENOMEM. */
-static int predict(struct gs_aggregate *state, const gs_origin *holder, const struct gs_op *ops, uint32_t count) {
+ * NULL, or from the pool. */
+static void predict(struct gs_aggregate *state, const gs_origin *holder, const struct gs_op *ops, uint32_t count) {
     static const gs_origin writer;
     struct gs_arena arena = {0};
     struct gs_delta delta;
@@ -55,45 +55,45 @@ static int predict(struct gs_aggregate *state, const gs_origin *holder, const st
                                    .draws = holder == NULL,
                                    .takes_from = holder,
                                    .takes_count = holder != NULL};
-    int error = gs_aggregate_prepare(state, ops, count, &stamp, "", &arena, &delta, NULL);
-    error = error != 0 ? error : gs_aggregate_apply(state, &delta);
+    /* Unspendable rights remain, as they will in the real state. */
+    if (gs_aggregate_prepare(state, ops, count, &stamp, "", &arena, &delta, NULL) == 0) {
+        gs_aggregate_apply(state, &delta);
+    }
     gs_arena_close(&arena);
-    return error == GS_ENOMEM ? error : 0; /* unspendable rights remain, as they will in the real state */
 }
 
-static int spend_share(struct gs_aggregate *state, const gs_origin *holder, const struct gs_path *path,
-                       int64_t amount) {
+static void spend_share(struct gs_aggregate *state, const gs_origin *holder, const struct gs_path *path,
+                        int64_t amount) {
     struct gs_buffer number = {0};
     gs_write_int(&number, -amount);
     const struct gs_op ops[] = {
         {.kind = GS_OP_INCREMENT, .path = *path, .value = gs_slice_make(number.bytes, number.length)},
         {.kind = GS_OP_UNSET, .path = *path, .type = GS_TYPE_BOUNDED_COUNTER, .leaves_rights = true}};
-    const int error = number.failed != 0 ? GS_ENOMEM : predict(state, holder, ops, 2);
+    predict(state, holder, ops, 2);
     gs_buffer_close(&number);
-    return error;
 }
 
 static int spend_shares(void *context, const struct gs_rights *rights) {
     const struct spending *spending = context;
-    int error = rights->pool > 0 ? spend_share(spending->state, NULL, &rights->path, rights->pool) : 0;
-    for (uint32_t i = 0; i < rights->count && error == 0; i++) {
+    if (rights->pool > 0) {
+        spend_share(spending->state, NULL, &rights->path, rights->pool);
+    }
+    for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
         if (holder->rights > 0 && (spending->spared == NULL || !gs_origin_equal(&holder->origin, spending->spared))) {
-            error = spend_share(spending->state, &holder->origin, &rights->path, holder->rights);
+            spend_share(spending->state, &holder->origin, &rights->path, holder->rights);
         }
     }
-    return error;
+    return 0;
 }
 
-int gs_deletion_predict(const struct gs_aggregate *aggregate, const gs_origin *own, struct gs_aggregate **ret_state) {
+void gs_deletion_predict(const struct gs_aggregate *aggregate, const gs_origin *own, struct gs_aggregate **ret_state) {
     static const struct gs_op unset = {.kind = GS_OP_UNSET, .leaves_rights = true};
     const bool is_deleted = gs_aggregate_has_only_rights(aggregate);
     struct spending spending = {.spared = is_deleted ? own : NULL, .state = gs_aggregate_clone(aggregate, NULL)};
-    if (spending.state == NULL || gs_aggregate_visit_rights(aggregate, spend_shares, &spending) != 0 ||
-        (!is_deleted && predict(spending.state, NULL, &unset, 1) != 0)) {
-        gs_aggregate_free(spending.state);
-        return GS_ENOMEM;
+    gs_aggregate_visit_rights(aggregate, spend_shares, &spending);
+    if (!is_deleted) {
+        predict(spending.state, NULL, &unset, 1);
     }
     *ret_state = spending.state;
-    return 0;
 }

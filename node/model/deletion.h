@@ -15,7 +15,7 @@ bool gs_change_sets_or_cancels_expiry(const struct gs_change *change);
 bool gs_delta_supersedes(const struct gs_delta *delta, gs_dot dot);
 
 /* In the prediction, all regions have spent their rights of the bounded counters. If the aggregate is deleted already,
- * those of `own` remain, which may be NULL. The caller frees `*ret_state`. Returns 0 or GS_ENOMEM. */
-int gs_deletion_predict(const struct gs_aggregate *aggregate, const gs_origin *own, struct gs_aggregate **ret_state);
+ * those of `own` remain, which may be NULL. The caller frees `*ret_state`. */
+void gs_deletion_predict(const struct gs_aggregate *aggregate, const gs_origin *own, struct gs_aggregate **ret_state);
 
 #endif

@@ -12,7 +12,7 @@ int gs_delta_list_append(const struct gs_delta *delta, struct gs_buffer *list) {
     }
     gs_buffer_close(&changes);
     gs_origin_table_close(&table);
-    return error != 0 ? error : list->failed;
+    return error;
 }
 
 static int visit_entry(struct gs_reader *reader, gs_delta_list_fn visit, void *context) {

@@ -80,7 +80,7 @@ int gs_entries_query_parse(const struct gs_entries_argument arguments[GS_ENTRIES
     }
     wanted->cursor = read_text(query, CURSOR);
     wanted->since = read_text(query, SINCE);
-    return query->error == 0 && has(query, AROUND) && wanted->around == NULL ? GS_ENOMEM : query->error;
+    return query->error;
 }
 
 int gs_entries_split_members(struct gs_slice text, uint8_t separator, struct gs_arena *arena,
@@ -94,9 +94,7 @@ int gs_entries_split_members(struct gs_slice text, uint8_t separator, struct gs_
         if (wanted->member_count == GS_ENTRIES_MAX) {
             return GS_ETOOBIG;
         }
-        if (gs_arena_grow(arena, (void *)&members, wanted->member_count, &capacity, 8, sizeof *members) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_arena_grow(arena, (void *)&members, wanted->member_count, &capacity, 8, sizeof *members);
         members[wanted->member_count++] = gs_slice_make(text.bytes, length);
         text = end != NULL ? gs_slice_make(end + 1, text.length - length - 1) : (struct gs_slice){0};
     }

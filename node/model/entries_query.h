@@ -19,12 +19,12 @@ struct gs_entries_argument {
     struct gs_slice text;
 };
 
-/* Fills in `wanted`, except for its members. It borrows the texts, and may point into `arena`. Returns 0, GS_ENOMEM, or
- * GS_EINVAL with a `problem`. */
+/* Fills in `wanted`, except for its members. It borrows the texts, and may point into `arena`. Returns 0 or GS_EINVAL
+ * with a `problem`. */
 int gs_entries_query_parse(const struct gs_entries_argument arguments[GS_ENTRIES_PARAMETERS], struct gs_arena *arena,
                            struct gs_entries_wanted *wanted, struct gs_problem *problem);
-/* Sets the members of `wanted` to the parts of `text`, verbatim. Returns 0, GS_ENOMEM, or GS_ETOOBIG if there are more
- * than GS_ENTRIES_MAX. */
+/* Sets the members of `wanted` to the parts of `text`, verbatim. Returns 0 or GS_ETOOBIG if there are more than
+ * GS_ENTRIES_MAX. */
 int gs_entries_split_members(struct gs_slice text, uint8_t separator, struct gs_arena *arena,
                              struct gs_entries_wanted *wanted);
 

@@ -45,13 +45,12 @@ static struct gs_slice encode(const struct gs_erasure_record *erasure, struct gs
     write_text("id", erasure->id, &out);
     write_text("reason", erasure->reason, &out);
     write_text("type", erasure->type, &out);
-    struct gs_slice value =
-        gs_slice_make(out.failed == 0 ? gs_arena_copy(arena, out.bytes, out.length) : NULL, out.length);
+    struct gs_slice value = gs_slice_make(gs_arena_copy(arena, out.bytes, out.length), out.length);
     gs_buffer_close(&out);
     return value;
 }
 
-int gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *arena, struct gs_write *ret_write) {
+void gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *arena, struct gs_write *ret_write) {
     struct parts {
         struct gs_write_change changes[2];
         struct gs_op op;
@@ -59,9 +58,6 @@ int gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *a
         char id[GS_ERASURE_ID_SIZE];
     } *parts = gs_arena_alloc(arena, sizeof *parts);
     struct gs_slice value = encode(erasure, arena);
-    if (parts == NULL || value.bytes == NULL) {
-        return GS_ENOMEM;
-    }
     parts->member = slice_of(erasure->is_repeated ? GS_ERASURE_REPEATED_MEMBER : GS_ERASURE_MEMBER);
     parts->op = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &parts->member}, .value = value};
     parts->changes[0] =
@@ -77,7 +73,6 @@ int gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *a
                                    .undivided = true,
                                    .change_count = 2,
                                    .changes = parts->changes};
-    return 0;
 }
 
 static void read_name(struct gs_reader *reader, const char *name) {

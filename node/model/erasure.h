@@ -35,8 +35,8 @@ int gs_erasure_reject(struct gs_slice type, struct gs_slice id, struct gs_proble
  * names must be valid. */
 struct gs_slice gs_erasure_id(struct gs_slice type, struct gs_slice id, char ret_id[GS_ERASURE_ID_SIZE]);
 /* Builds, in `arena`, the write that erases an aggregate and records the decision. The write borrows the slices of
- * `erasure`. Returns 0 or GS_ENOMEM. */
-int gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *arena, struct gs_write *ret_write);
+ * `erasure`. */
+void gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *arena, struct gs_write *ret_write);
 /* Decodes an erasure record from the value of the register GS_ERASURE_MEMBER or GS_ERASURE_REPEATED_MEMBER. The result
  * borrows from `value`. Returns 0 or GS_EFORMAT. */
 int gs_erasure_read(struct gs_slice value, struct gs_erasure_record *ret_erasure);

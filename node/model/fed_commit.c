@@ -16,15 +16,13 @@ static struct gs_slice copy_to(uint8_t *place, struct gs_slice bytes) {
 
 struct gs_fed_commit *gs_fed_commit_copy(const struct gs_fed_commit *commit) {
     struct gs_fed_commit *copy = malloc(gs_fed_commit_bytes(commit));
-    if (copy != NULL) {
-        uint8_t *bytes = (uint8_t *)(copy + 1);
-        *copy = (struct gs_fed_commit){.references = 1,
-                                       .position = commit->position,
-                                       .count = commit->count,
-                                       .records = copy_to(bytes, commit->records),
-                                       .priors = copy_to(bytes + commit->records.length, commit->priors),
-                                       .lacks_priors = commit->lacks_priors};
-    }
+    uint8_t *bytes = (uint8_t *)(copy + 1);
+    *copy = (struct gs_fed_commit){.references = 1,
+                                   .position = commit->position,
+                                   .count = commit->count,
+                                   .records = copy_to(bytes, commit->records),
+                                   .priors = copy_to(bytes + commit->records.length, commit->priors),
+                                   .lacks_priors = commit->lacks_priors};
     return copy;
 }
 

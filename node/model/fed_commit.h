@@ -17,7 +17,7 @@ struct gs_fed_commit {
     bool lacks_priors;
 };
 
-/* Returns a copy, including the bytes of the slices, that has one reference. Returns NULL when out of memory. */
+/* Returns a copy, including the bytes of the slices, that has one reference. */
 struct gs_fed_commit *gs_fed_commit_copy(const struct gs_fed_commit *commit);
 size_t gs_fed_commit_bytes(const struct gs_fed_commit *commit);
 struct gs_fed_commit *gs_fed_commit_retain(struct gs_fed_commit *commit);

@@ -29,7 +29,7 @@ uint64_t gs_census_term(struct gs_slice type, struct gs_slice id, uint64_t event
     return (gs_manifest_term(type, id, 0, 0) | 1) * events;
 }
 
-int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum) {
+void gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum) {
     uint8_t manifest[MANIFEST_SIZE];
     struct gs_buffer both = {0};
     gs_put_be(manifest, state_sum, 8);
@@ -41,7 +41,6 @@ int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum) {
     gs_buffer_append(&both, keep->core.bytes, keep->core.length);
     gs_buffer_close(&keep->core);
     keep->core = both;
-    return both.failed;
 }
 
 void gs_manifest_write_scope(struct gs_shard scope, struct gs_buffer *out) {

@@ -22,8 +22,8 @@ uint64_t gs_manifest_term(struct gs_slice type, struct gs_slice id, uint64_t ver
 uint64_t gs_census_term(struct gs_slice type, struct gs_slice id, uint64_t events);
 
 /* Prepends a manifest (a summary of the checkpoint's rows) to the encoded checkpoint in `keep->core`. `state_sum` is
- * the sum of gs_manifest_term over all aggregates. `keep->journals` must be filled in. Returns 0 or GS_ENOMEM. */
-int gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum);
+ * the sum of gs_manifest_term over all aggregates. `keep->journals` must be filled in. */
+void gs_manifest_prepend(struct gs_keep *keep, uint64_t state_sum);
 
 /* Writes the scope with which an encoded checkpoint begins. Writes nothing for a zeroed shard. */
 void gs_manifest_write_scope(struct gs_shard scope, struct gs_buffer *out);

@@ -13,9 +13,6 @@ struct gs_readers *gs_readers_new(bool anybody, const struct gs_slice *players, 
         size += players[i].length;
     }
     struct gs_readers *readers = malloc(size);
-    if (readers == NULL) {
-        return NULL;
-    }
     *readers = (struct gs_readers){.size = size, .count = count, .anybody = anybody};
     uint8_t *at = (uint8_t *)&readers->players[count];
     for (uint32_t i = 0; i < count; i++) {

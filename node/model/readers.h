@@ -18,8 +18,8 @@ struct gs_readers {
     struct gs_slice players[]; /* each player's `sub` claim or player id, sorted; a name may repeat */
 };
 
-/* Creates a set of permitted readers with copies of the names in `players`. If `anybody` is set, every player may read.
- * Returns NULL when out of memory. */
+/* Creates a set of permitted readers with copies of the names in `players`. If `anybody` is set, every player may
+ * read. */
 struct gs_readers *gs_readers_new(bool anybody, const struct gs_slice *players, uint32_t count);
 /* Returns true if `readers->players` contains exactly this name. It ignores `readers->anybody`. */
 bool gs_readers_have_name(const struct gs_readers *readers, struct gs_slice name);
@@ -44,7 +44,7 @@ struct gs_reader_change {
 
 enum { GS_READER_CHANGES_BYTES_MAX = 4 * 1024 * 1024 };
 
-/* Appends an encoded change of read access to `out`. Sets `out->failed` if memory runs out or `out` has reached
+/* Appends an encoded change of read access to `out`. Sets `out->failed` if `out` has reached
  * GS_READER_CHANGES_BYTES_MAX. `change->document` is omitted if it would fill `out` beyond three quarters of that
  * limit. */
 void gs_reader_change_write(const struct gs_reader_change *change, struct gs_buffer *out);

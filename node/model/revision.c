@@ -53,5 +53,5 @@ int gs_revision_expand(struct gs_slice skeleton, gs_part_read_fn fetch, void *co
             gs_buffer_append(out, member.value.bytes, member.value.length);
         }
     }
-    return error != 0 ? error : out->failed;
+    return error;
 }

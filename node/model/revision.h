@@ -31,7 +31,7 @@ bool gs_revision_is_hex(struct gs_slice text, size_t size);
 /* Appends the bytes of a part to `out`. Returns 0 or an error. */
 typedef int (*gs_part_read_fn)(void *context, struct gs_slice name, struct gs_buffer *out);
 
-/* Appends the definition that a skeleton stands for. Returns 0, GS_ENOMEM, GS_EFORMAT or an error of `fetch`. */
+/* Appends the definition that a skeleton stands for. Returns 0, GS_EFORMAT or an error of `fetch`. */
 int gs_revision_expand(struct gs_slice skeleton, gs_part_read_fn fetch, void *context, struct gs_buffer *out);
 
 /* True if the bytes of a part are one canonical map. */

@@ -1,5 +1,5 @@
 /* What a store records about splits. A split divides shard I of N into its *successors*: the shards J of M with
- * J mod N = I. Each successor begins as a copy of the *predecessor's* store. docs/shards.md has the procedure. */
+ * J mod N = I. Each successor begins as a copy of the *predecessor's* store. shards.md has the procedure. */
 #ifndef GS_NODE_MODEL_SPLIT_H
 #define GS_NODE_MODEL_SPLIT_H
 

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-/* X(kind, its name in the API). docs/diagnosis.md describes them. */
+/* X(kind, its name in the API). docs/operations/diagnosis.md describes them. */
 #define GS_TIMING_KINDS(X)          \
     X(GS_TIMING_QUEUE, "queue")     \
     X(GS_TIMING_LOAD, "load")       \

@@ -1,5 +1,7 @@
 #include "node/model/view.h"
 
+#include "node/model/if_small.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,11 +14,11 @@ static struct gs_slice put(uint8_t **at, struct gs_slice slice) {
     return copy;
 }
 
+static const struct gs_path if_small; /* only its address matters */
+const struct gs_view_fields gs_fields_if_small = {.paths = &if_small};
+
 struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs_slice tag) {
     struct gs_view *view = malloc(sizeof *view + key.length + json.length + tag.length + 1);
-    if (view == NULL) {
-        return NULL;
-    }
     uint8_t *at = (uint8_t *)(view + 1);
     memset(view, 0, sizeof *view);
     atomic_init(&view->references, 1);

@@ -38,8 +38,8 @@ struct gs_view {
     char etag[GS_ETAG_SIZE]; /* names the exact causal context: equal everywhere at equal clocks; quotes included */
 };
 
-/* Fields that a reader wants, as they are named to clients; `count` 0: all. Of a large aggregate a view has these
- * alone, of a small one all. Borrowed. */
+/* Fields that a reader wants, as they are named to clients; `count` 0: all, except for if_small.h. Of a large
+ * aggregate a view has these alone, of a small one all. Borrowed. */
 struct gs_view_fields {
     const struct gs_path *paths;
     uint32_t count;
@@ -47,7 +47,7 @@ struct gs_view_fields {
 
 enum { GS_VIEW_LARGE = 64 * 1024 /* bytes of a document that is better written in part */ };
 
-/* A view with one reference and copies of the slices; NULL when out of memory. */
+/* A view with one reference and copies of the slices. */
 struct gs_view *gs_view_new(struct gs_slice key, struct gs_slice json, struct gs_slice tag);
 struct gs_view *gs_view_retain(struct gs_view *view);
 /* NULL is allowed. */

@@ -4,23 +4,18 @@
 
 #include <string.h>
 
-int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena, struct gs_violations *ret_copy) {
+void gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena,
+                        struct gs_violations *ret_copy) {
     struct gs_violation *items = gs_arena_alloc(arena, violations->count * sizeof *items);
     *ret_copy = (struct gs_violations){.arena = arena};
-    if (items == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < violations->count; i++) {
         const struct gs_violation *from = &violations->items[i];
         items[i].rule = gs_arena_copy(arena, from->rule, strlen(from->rule) + 1);
         items[i].detail = gs_arena_copy(arena, from->detail, strlen(from->detail) + 1);
-        if (items[i].rule == NULL || items[i].detail == NULL || gs_path_copy(&from->path, arena, &items[i].path) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_path_copy(&from->path, arena, &items[i].path);
     }
     ret_copy->items = items;
     ret_copy->count = ret_copy->capacity = violations->count;
-    return 0;
 }
 
 bool gs_violation_subject(struct gs_slice value, struct gs_violation_subject *ret_subject) {

@@ -4,9 +4,8 @@
 
 #include <globalstate/schema.h>
 
-/* Copies the violations and everything that they point to into `arena`. 0 or GS_ENOMEM; after a failure, `ret_copy` is
- * empty. */
-int gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena, struct gs_violations *ret_copy);
+/* Copies the violations and everything that they point to into `arena`. */
+void gs_violations_copy(const struct gs_violations *violations, struct gs_arena *arena, struct gs_violations *ret_copy);
 
 /* The aggregate and the event that a violation record is about. */
 struct gs_violation_subject {

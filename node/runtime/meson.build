@@ -21,7 +21,6 @@ runtime_lib = static_library(
     'gateway/gather.c',
     'gateway/merged_tokens.c',
     'gateway/news.c',
-    'gateway/pacing.c',
     'gateway/overload.c',
     'gateway/public_types.c',
     'gateway/renames.c',

@@ -2,7 +2,7 @@
  *
  *   function check(before, after, event) … end
  *
- * The language is a deterministic subset of Lua 5.4 (docs/rules.md). A run has no clock, files, network or randomness.
+ * The language is a deterministic subset of Lua 5.4 (rules.md). A run has no clock, files, network or randomness.
  * Every run starts with identical memory, so variables do not persist. It reads the state lazily, through callbacks,
  * and uses at most GS_SCRIPT_STEPS_MAX steps and GS_SCRIPT_MEMORY bytes.
  *

@@ -138,11 +138,19 @@ static int shape_response(struct gs_request *request, struct gs_response *respon
     if (response->streamed) {
         return 0;
     }
-    if (gs_patterns_filter(request, &response->body) != 0 ||
-        (fields != NULL && gs_fields_cut(fields, request->service->gateway, response) != 0) ||
-        (gs_outline_is_wanted(request) && gs_outline_cut(request, response) != 0) ||
-        (gs_request_is_player(request) && gs_player_redact_response(response) != 0)) {
-        return gs_fault_set(fault, GS_ENOMEM);
+    if (response->body.failed != 0) { /* the text is incomplete, as after a number that is not finite */
+        return gs_problem_set(&fault->problem, GS_EUNSUPPORTED, NULL,
+                              "the response has a value that is not valid JSON");
+    }
+    gs_patterns_filter(request, &response->body);
+    if (fields != NULL) {
+        gs_fields_cut(fields, request->service->gateway, response);
+    }
+    if (gs_outline_is_wanted(request)) {
+        gs_outline_cut(request, response);
+    }
+    if (gs_request_is_player(request)) {
+        gs_player_redact_response(response);
     }
     return request->budget.account != NULL ? gs_budget_fit_response(request, fault) : 0;
 }
@@ -191,7 +199,7 @@ static int read_fields(struct gs_request *request, struct gs_fault *fault) {
     }
     request->fields = (struct gs_view_fields){.paths = fields.paths, .count = fields.count};
     request->state = gs_arena_copy(&request->arena, &fields, sizeof fields);
-    return request->state == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    return 0;
 }
 
 /* Everything here happens before the body is read. */

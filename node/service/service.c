@@ -45,12 +45,6 @@ static int open_access(struct gs_service *service, const struct gs_service_confi
     service->player_rate = config->player_rate;
     service->player_quotas = gs_player_quotas_new();
     service->accounts = gs_accounts_new(&config->player_budgets);
-    if (service->reason_limit == NULL || service->accounts == NULL || service->player_quotas == NULL ||
-        (config->player_rate > 0 && (service->player_limit == NULL || service->player_query_limit == NULL)) ||
-        (config->address_rate > 0 && service->address_limit == NULL) ||
-        (config->subject_rate > 0 && service->subject_limit == NULL)) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the rate limits");
-    }
     int error = config->trusted_proxies != NULL
                     ? gs_trusted_proxies_parse(config->trusted_proxies, &service->trusted_proxies, problem)
                     : 0;
@@ -97,10 +91,8 @@ static int open_service(struct gs_service *service, const struct gs_service_conf
     service->timings = gs_timings_new();
     service->reports = gs_reports_new(service, config);
     service->queues = gs_queues_new(service->gateway, service->region);
-    if (service->disk_pool == NULL || service->backtests == NULL || service->tickets == NULL ||
-        service->queues == NULL || service->seasons == NULL || service->failures == NULL ||
-        service->rejections == NULL || service->timings == NULL || service->reports == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
+    if (service->reports == NULL) {
+        return gs_problem_set(problem, GS_EINVAL, NULL, "the report of the settings is not valid JSON");
     }
     int error = gs_query_patterns_open(&service->query_patterns, problem);
     error = error != 0 ? error : open_access(service, config, problem);
@@ -128,9 +120,6 @@ int gs_service_new(const struct gs_service_config *config, struct gs_service **r
         return gs_problem_set(problem, GS_EIO, NULL, "libsodium could not be initialized");
     }
     struct gs_service *service = calloc(1, sizeof *service);
-    if (service == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the service");
-    }
     int error = open_service(service, config, problem);
     if (error != 0) {
         gs_service_free(service);
@@ -335,6 +324,7 @@ void gs_service_release(struct gs_request *request) {
     gs_metrics_count(&service->metrics, is_listed ? (size_t)(request->route - gs_routes) : GS_METRIC_ROUTES, status,
                      duration_us);
     if (is_listed) {
+        gs_timeline_count(service->timeline, request->route, duration_us);
         gs_timings_count(service->timings, request, request->begun_us + duration_us);
     }
     gs_access_log_write(&service->access_log, request, status, error != 0 ? gs_fault_info(error).name : NULL,

@@ -70,7 +70,8 @@ struct gs_service_config {
     const char *setup; /* the JSON of node/runtime/config/setup_report.h; NULL: the node reports no settings */
 };
 
-/* Creates the service. On failure, returns GS_EINVAL, GS_EIO or GS_ENOMEM, with a one-line message in `problem`. */
+/* Creates the service. On failure, returns GS_EINVAL, GS_EIO or GS_ENOMEM (a thread cannot start), with a one-line
+ * message in `problem`. */
 int gs_service_new(const struct gs_service_config *config, struct gs_service **ret_service, struct gs_problem *problem);
 /* Begins the shutdown: ends every cancellable wait of a request, now and in the future, and cancels all background
  * jobs. The protocol handlers must keep resuming their requests until all are done. Any thread may call this function,
@@ -87,8 +88,8 @@ void gs_service_note_queued(struct gs_request *request);
 /* All requests must have been released. NULL is allowed. */
 void gs_service_free(struct gs_service *service);
 
-/* Replaces the keys that verify tokens. On failure, returns GS_EINVAL or GS_ENOMEM and keeps the old keys. Any thread
- * may call this function. */
+/* Replaces the keys that verify tokens. On failure, returns GS_EINVAL and keeps the old keys. Any thread may call this
+ * function. */
 int gs_service_set_keys(struct gs_service *service, const struct gs_auth_config *auth, struct gs_problem *problem);
 /* Fetches the identity provider's keys again, if there is a provider. It waits briefly if they are in a file. */
 void gs_service_reload_provider(struct gs_service *service);

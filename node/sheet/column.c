@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* memmem */
 #include "node/sheet/column.h"
 
 #include "node/sheet/spelled.h"
@@ -240,7 +241,7 @@ void gs_sheet_column_declare(struct gs_sheet_column *column, struct gs_sheet_typ
 }
 
 bool gs_sheet_column_has_value(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell) {
-    if (column->is_verbatim && cell->whole.length > 0) {
+    if (column->is_verbatim && (cell->whole.length > 0 || cell->is_quoted)) {
         return true;
     }
     return cell->kind == GS_SHEET_EMPTY ? cell->padded.length > 0 && column->kind == GS_SHEET_TEXT
@@ -280,6 +281,9 @@ void gs_sheet_column_see(struct gs_sheet_column *column, const struct gs_sheet_c
         column->short_dates += glance.may_be_short && see_short_date(column, cell, line);
         column->switches += gs_spelled_switch_read(cell->text, &on);
         column->values += cell->text.bytes[0] == '[' || cell->text.bytes[0] == '{';
+        column->has_json |= cell->text.bytes[0] == '[' || gs_slice_is(cell->text, "{ }") ||
+                            memmem(cell->text.bytes, cell->text.length, "\":", 2) != NULL ||
+                            memmem(cell->text.bytes, cell->text.length, "\" :", 3) != NULL;
     }
 }
 
@@ -514,7 +518,7 @@ static char find_separator(struct gs_slice text) {
 
 static int write_element(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_slice item,
                          struct gs_buffer *out, struct gs_problem *problem) {
-    gs_buffer_text(out, out->failed != 0 || out->bytes[out->length - 1] == '[' ? "" : ",");
+    gs_buffer_text(out, out->bytes[out->length - 1] == '[' ? "" : ",");
     const struct gs_sheet_cell element = {.kind = GS_SHEET_TYPED, .text = item};
     if (column->has_numbers) {
         return memchr(item.bytes, ' ', item.length) != NULL
@@ -543,6 +547,10 @@ static int write_list(const struct gs_sheet_column *column, const struct gs_shee
     struct gs_slice left = cell->text;
     if (left.length >= 2 && left.bytes[0] == '{' && left.bytes[left.length - 1] == '}') { /* PostgreSQL's arrays */
         left = gs_slice_make(left.bytes + 1, left.length - 2);
+        if (memchr(left.bytes, '"', left.length) != NULL ||
+            (gs_sheet_is_among((uint8_t)separator, ";|") && !column->has_numbers)) {
+            return reject(cell, "has quotes, ; or | in an SQL array; select to_jsonb(COLUMN) to get JSON", problem);
+        }
     }
     if (separator == 1) {
         return reject(cell, "has several kinds of separator; write the list as JSON: [\"a\",\"b\"]", problem);
@@ -571,7 +579,12 @@ static int write_json(const struct gs_sheet_cell *cell, struct gs_buffer *out, s
         gs_json_write(gs_slice_make(value.bytes, value.length), out);
     }
     gs_buffer_close(&value);
-    return error == 0 ? 0 : reject(cell, "is not valid JSON", problem);
+    const bool may_be_array = cell->text.bytes[0] == '{' && memchr(cell->text.bytes, ':', cell->text.length) == NULL;
+    return error == 0 ? 0
+                      : reject(cell,
+                               may_be_array ? "is not valid JSON; for an SQL array, select to_jsonb(COLUMN)"
+                                            : "is not valid JSON",
+                               problem);
 }
 
 static int write_date(const struct gs_sheet_column *column, const struct gs_sheet_cell *cell, struct gs_buffer *out,

@@ -42,6 +42,7 @@ struct gs_sheet_column {
     uint64_t filled;  /* The number of nonempty cells. */
     uint64_t exact;   /* The number of explicitly typed cells: JSON values, and text after an apostrophe. */
     uint64_t numbers, codes, dates, switches, values;
+    bool has_json;         /* Some cell is a JSON array or object other than {}, which is also an empty SQL array. */
     uint64_t short_dates;  /* The dates with two-digit years, such as 31.01.26. */
     bool has_spelled_date; /* Some date is not in the format 2026-01-31. */
     uint64_t phones;       /* The numbers that are grouped with spaces, such as 612 345 678. */

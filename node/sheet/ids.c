@@ -67,21 +67,18 @@ void gs_sheet_ids_know(struct gs_sheet_ids *ids, struct gs_slice id) {
     }
 }
 
-int gs_sheet_ids_see(struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell) {
+void gs_sheet_ids_see(struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell) {
     struct gs_slice id = gs_sheet_id(cell);
     if (id.length == 0) {
-        return 0;
+        return;
     }
     if (ids->hash_count < GS_SHEET_IDS_MAX) {
-        int error = gs_array_grow(NULL, &ids->hashes, ids->hash_count, &ids->hash_capacity, 4096, sizeof *ids->hashes);
-        if (error != 0) {
-            return error;
-        }
+        gs_array_grow(NULL, &ids->hashes, ids->hash_count, &ids->hash_capacity, 4096, sizeof *ids->hashes);
         ids->hashes[ids->hash_count++] = hash(id);
     }
     ids->count++;
     if (!is_open(ids, cell)) {
-        return 0;
+        return;
     }
     size_t digits = count_digits(id);
     if (digits == id.length) {
@@ -91,7 +88,6 @@ int gs_sheet_ids_see(struct gs_sheet_ids *ids, const struct gs_sheet_cell *cell)
     } else if (digits > 0) {
         ids->days += is_day(id);
     }
-    return 0;
 }
 
 static int compare(const void *a, const void *b) {
@@ -101,16 +97,21 @@ static int compare(const void *a, const void *b) {
 }
 
 void gs_sheet_ids_decide(struct gs_sheet_ids *ids) {
-    uint32_t repeated = 0;
     if (ids->hash_count > 0) {
         qsort(ids->hashes, ids->hash_count, sizeof *ids->hashes, compare);
     }
     for (uint32_t i = 1; i < ids->hash_count; i++) {
-        if (ids->hashes[i] == ids->hashes[i - 1] && (repeated == 0 || ids->hashes[repeated - 1] != ids->hashes[i])) {
-            ids->hashes[repeated++] = ids->hashes[i];
-        }
+        ids->repeats += ids->hashes[i] == ids->hashes[i - 1];
     }
-    ids->hash_count = repeated;
+}
+
+static const uint64_t *find(const struct gs_sheet_ids *ids, struct gs_slice id) {
+    const uint64_t wanted = hash(id);
+    return ids->hash_count > 0 ? bsearch(&wanted, ids->hashes, ids->hash_count, sizeof wanted, compare) : NULL;
+}
+
+bool gs_sheet_ids_have(const struct gs_sheet_ids *ids, struct gs_slice id) {
+    return find(ids, id) != NULL;
 }
 
 static int reject(struct gs_slice id, const char *why, struct gs_problem *problem) {
@@ -180,8 +181,9 @@ int gs_sheet_ids_check(const struct gs_sheet_ids *ids, const struct gs_sheet_cel
         return reject(id, "must have at most 128 characters from A-Z a-z 0-9 _ . : -; a comment begins with #",
                       problem);
     }
-    uint64_t wanted = hash(id);
-    if (ids->hash_count > 0 && bsearch(&wanted, ids->hashes, ids->hash_count, sizeof wanted, compare) != NULL) {
+    const uint64_t *at = ids->repeats > 0 ? find(ids, id) : NULL;
+    if (at != NULL &&
+        ((at > ids->hashes && at[-1] == *at) || (at + 1 < ids->hashes + ids->hash_count && at[1] == *at))) {
         return reject(id, "occurs several times in the file; none of its rows is imported", problem);
     }
     return 0;

@@ -1,5 +1,7 @@
 #include "node/sheet/objects.h"
 
+#include "node/sheet/spelled.h"
+
 #include <globalstate/json.h>
 
 #include <stdio.h>
@@ -141,11 +143,11 @@ int gs_sheet_objects_next(struct gs_sheet_objects *objects, struct gs_sheet_row 
     objects->value.length = 0;
     error =
         gs_json_parse((const char *)text->bytes + text->at, length, GS_VALUE_DEPTH_MAX + 2, &objects->value, &problem);
-    if (error == GS_ENOMEM || objects->value.failed != 0) {
-        return GS_ENOMEM;
-    }
     if (error != 0 && memchr(text->bytes + text->at, '\n', length) != NULL && !objects->in_array) {
         return reject(objects, ret_row, problem.detail); /* a line that is cut off has taken the next ones with it */
+    }
+    if (error == 0 && !objects->may_round) {
+        error = gs_spelled_check_fractions(gs_slice_make(text->bytes + text->at, length), &problem);
     }
     text->at += length;
     objects->line += lines;

@@ -17,6 +17,7 @@ enum gs_sheet_cell_kind {
 
 struct gs_sheet_cell {
     enum gs_sheet_cell_kind kind;
+    bool is_quoted;
     struct gs_slice text;   /* UTF-8; valid until the next row is read */
     struct gs_slice padded; /* The untrimmed text of a quoted cell with surrounding spaces; otherwise empty. */
     struct gs_slice whole;  /* The CSV cell as it is written, without its quotes; empty if an option says so. */

@@ -52,7 +52,6 @@ static int start(struct gs_sheet *sheet) {
     sheet->objects.elements = 0;
     sheet->objects.in_array = false;
     sheet->objects.array_ended = false;
-    sheet->empty_rows = 0;
     return gs_sheet_text_more(&sheet->text);
 }
 
@@ -138,7 +137,7 @@ static void show_first_row(struct gs_sheet *sheet, struct gs_problem *problem) {
         }
     }
     gs_buffer_byte(&shown, '\0');
-    if (shown.length > 1 && shown.failed == 0) {
+    if (shown.length > 1) {
         char before[GS_PROBLEM_DETAIL_MAX];
         memcpy(before, problem->detail, sizeof before);
         gs_problem_set(problem, problem->code, "", "%s; line %llu has: %s (select the column with --id)", before,
@@ -147,20 +146,14 @@ static void show_first_row(struct gs_sheet *sheet, struct gs_problem *problem) {
     gs_buffer_close(&shown);
 }
 
-static int add_name(struct gs_sheet *sheet, struct gs_slice key) {
+static void add_name(struct gs_sheet *sheet, struct gs_slice key) {
     uint32_t capacity = sheet->capacity; /* of both arrays */
-    if (gs_array_grow(NULL, &sheet->names, sheet->count, &capacity, 64, sizeof *sheet->names) != 0 ||
-        gs_array_grow(NULL, &sheet->cells, sheet->count, &sheet->capacity, 64, sizeof *sheet->cells) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &sheet->names, sheet->count, &capacity, 64, sizeof *sheet->names);
+    gs_array_grow(NULL, &sheet->cells, sheet->count, &sheet->capacity, 64, sizeof *sheet->cells);
     char *name = calloc(1, key.length + 1);
-    if (name == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(name, key.bytes, key.length);
     sheet->cells[sheet->count] = (struct gs_sheet_cell){0};
     sheet->names[sheet->count++] = name;
-    return 0;
 }
 
 /* A table in a JSON array lacks ids if none of its rows has one. */
@@ -178,14 +171,13 @@ static int find_ids(struct gs_sheet *sheet) {
 }
 
 static int open_text(struct gs_sheet *sheet, const struct gs_sheet_options *options, struct gs_problem *problem) {
-    bool is_array = false;
     if (gs_sheet_trim(gs_slice_make(sheet->text.bytes, sheet->text.end)).length == 0 && sheet->text.ended) {
         return gs_problem_set(problem, GS_EINVAL, "", "the file is empty");
     }
-    sheet->is_json = (options->separator == '\0' && begins_json(&sheet->text, &is_array)) || options->is_json;
+    sheet->is_json = (options->separator == '\0' && begins_json(&sheet->text, &sheet->is_array)) || options->is_json;
     if (sheet->is_json) {
-        const int error = add_name(sheet, gs_slice_make(options->id, strlen(options->id)));
-        return error == 0 && options->is_table && is_array ? find_ids(sheet) : error;
+        add_name(sheet, gs_slice_make(options->id, strlen(options->id)));
+        return options->is_table && sheet->is_array ? find_ids(sheet) : 0;
     }
     const bool is_markup = begins_markup(sheet);
     const int error = find_header(sheet, options, problem);
@@ -202,6 +194,7 @@ static int open_text(struct gs_sheet *sheet, const struct gs_sheet_options *opti
 int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, const struct gs_sheet_options *options,
                   struct gs_problem *problem) {
     *sheet = (struct gs_sheet){.source = *source, .empty = options->empty, .splitter.dialect = options->dialect};
+    sheet->objects.may_round = options->is_table;
     int error = gs_sheet_text_open(&sheet->text, &sheet->source, options->encoding, problem);
     error = error != 0 ? error : start(sheet);
     error = error != 0 ? error : open_text(sheet, options, problem);
@@ -376,10 +369,7 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
                 return gs_problem_set(&row->problem, GS_ETOOBIG, "", "exceeds the limit of %d distinct member names",
                                       GS_SHEET_COLUMNS_MAX);
             }
-            int error = add_name(sheet, key);
-            if (error != 0) {
-                return error;
-            }
+            add_name(sheet, key);
         }
         guess = (column + 1) % sheet->count;
         bool is_text = gs_value_kind(value) == GS_KIND_STR;
@@ -397,7 +387,7 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
             (struct gs_sheet_cell){.kind = is_text ? GS_SHEET_STRING : GS_SHEET_JSON,
                                    .text = {(const uint8_t *)(uintptr_t)begin, sheet->json.length - begin}};
     }
-    for (uint32_t i = 0; i < sheet->count && sheet->json.failed == 0; i++) {
+    for (uint32_t i = 0; i < sheet->count; i++) {
         if (sheet->cells[i].kind != GS_SHEET_EMPTY) {
             sheet->cells[i].text.bytes = sheet->json.bytes + (uintptr_t)sheet->cells[i].text.bytes;
         }
@@ -407,7 +397,7 @@ static int spread(struct gs_sheet *sheet, struct gs_slice object, struct gs_shee
     }
     row->cells = sheet->cells;
     row->count = sheet->count;
-    return sheet->json.failed;
+    return 0;
 }
 
 int gs_sheet_next(struct gs_sheet *sheet, struct gs_sheet_row *ret_row) {
@@ -423,7 +413,6 @@ int gs_sheet_next(struct gs_sheet *sheet, struct gs_sheet_row *ret_row) {
     }
     while ((got = gs_sheet_split(&sheet->splitter, ret_row)) == 1 && ret_row->problem.code == 0 &&
            is_passed(sheet, ret_row)) {
-        sheet->empty_rows++;
     }
     if (got == 1 && ret_row->problem.code == 0) {
         check_width(sheet, ret_row);

@@ -23,6 +23,7 @@ struct gs_sheet_options {
 struct gs_sheet {
     struct gs_sheet_source source;
     bool is_json;
+    bool is_array;             /* the file is one JSON array */
     bool lacks_ids;            /* The table has no id column. */
     char separator;            /* The CSV separator. */
     uint64_t header_line;      /* The line of the CSV header, or of its lower row if it has two. */
@@ -46,7 +47,6 @@ struct gs_sheet {
     struct gs_sheet_cell *cells; /* The cells of a JSON row, in the order of `names`. */
     uint32_t capacity;
     struct gs_buffer json; /* The storage for the text of `cells`. */
-    uint64_t empty_rows;   /* The number of empty rows skipped so far. */
 };
 
 /* Whether the name of a file says that it is JSON, or JSON Lines. */
@@ -56,8 +56,8 @@ bool gs_sheet_has_json_name(const char *path);
 int gs_sheet_open(struct gs_sheet *sheet, const struct gs_sheet_source *source, const struct gs_sheet_options *options,
                   struct gs_problem *problem);
 void gs_sheet_close(struct gs_sheet *sheet);
-/* Reads the next nonempty row, which has either cells in the order of `names` or a problem. Returns 1, 0 at the end,
- * GS_EIO or GS_ENOMEM. */
+/* Reads the next nonempty row, which has either cells in the order of `names` or a problem. Returns 1, 0 at the end, or
+ * GS_EIO. */
 int gs_sheet_next(struct gs_sheet *sheet, struct gs_sheet_row *ret_row);
 /* Restarts reading at the sheet's first row. */
 int gs_sheet_rewind(struct gs_sheet *sheet);

@@ -3,6 +3,7 @@
 #ifndef GS_NODE_SHEET_SPELLED_H
 #define GS_NODE_SHEET_SPELLED_H
 
+#include <globalstate/error.h>
 #include <globalstate/memory.h>
 
 #include <stdbool.h>
@@ -23,6 +24,10 @@ struct gs_spelled_number {
 /* Parses a number whose decimal mark is `mark`, '.' or ','. Thousands may be separated by spaces, apostrophes, or
  * whichever of '.' and ',' is not the decimal mark. Returns false if the text is not a number in this format. */
 bool gs_spelled_number_read(struct gs_slice text, char mark, struct gs_spelled_number *ret_number);
+
+/* Returns GS_EINVAL if a number in the JSON text would lose digits as a double. A double's shortest form and its form
+ * with 17 digits lose none. */
+int gs_spelled_check_fractions(struct gs_slice json, struct gs_problem *problem);
 
 /* Order of day and month where both are numbers and the year comes last. */
 enum gs_spelled_order { GS_DAY_FIRST, GS_MONTH_FIRST };

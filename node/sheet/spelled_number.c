@@ -1,5 +1,7 @@
 #include "node/sheet/spelled.h"
 
+#include <globalstate/json.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -222,4 +224,45 @@ bool gs_spelled_number_read(struct gs_slice text, char mark, struct gs_spelled_n
     }
     *ret_number = number;
     return true;
+}
+
+/* Compares the significant digits of two numbers in JSON syntax. */
+static bool has_same_digits(const char *a, const char *b) {
+    a += strspn(a, "-0.");
+    for (b += strspn(b, "-0."); *a == *b && *a >= '0' && *a <= '9'; b += 1 + (b[1] == '.')) {
+        a += 1 + (a[1] == '.');
+    }
+    return strspn(a, "0.") == strcspn(a, "eE") && strspn(b, "0.") == strcspn(b, "eE");
+}
+
+static bool is_rounded(const char *number) {
+    const double value = strtod(number, nullptr);
+    struct gs_buffer forms = {};
+    gs_buffer_printf(&forms, "%.17g%c", value, 0);
+    const size_t shortest = forms.length;
+    gs_json_write_double(value, &forms);
+    gs_buffer_byte(&forms, 0);
+    const char *text = (const char *)forms.bytes;
+    const bool is = (!has_same_digits(number, text) && !has_same_digits(number, text + shortest));
+    gs_buffer_close(&forms);
+    return is;
+}
+
+int gs_spelled_check_fractions(struct gs_slice json, struct gs_problem *problem) {
+    char number[1025]; /* gs_json_parse accepts no longer one */
+    bool in_string = false;
+    for (size_t at = 0, length = 0; at <= json.length; at++) {
+        const char c = at < json.length ? (char)json.bytes[at] : ' ';
+        const bool continues = !in_string && length + 1 < sizeof number &&
+                               ((c >= '0' && c <= '9') || c == '-' || (length > 0 && strchr(".eE+", c) != nullptr));
+        number[length] = continues ? c : '\0';
+        if (!continues && length > 0 && strpbrk(number, ".eE") != nullptr && is_rounded(number)) {
+            return gs_problem_set(problem, GS_EINVAL, "",
+                                  "%.60s has more digits than a double keeps; round it, or import it as text", number);
+        }
+        length = continues ? length + 1 : 0;
+        in_string ^= c == '"';
+        at += in_string && c == '\\';
+    }
+    return 0;
 }

@@ -50,14 +50,11 @@ struct gs_slice gs_sheet_trim(struct gs_slice text) {
 }
 
 /* Until the row is whole, `kind` says whether the cell stood in quotes: STRING, or TYPED. */
-static int add_cell(struct attempt *attempt, const uint8_t *begin, const uint8_t *end, bool is_quoted) {
+static void add_cell(struct attempt *attempt, const uint8_t *begin, const uint8_t *end, bool is_quoted) {
     struct gs_sheet_splitter *splitter = attempt->splitter;
-    if (gs_array_grow(NULL, &splitter->cells, attempt->count, &splitter->capacity, 64, sizeof *splitter->cells) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &splitter->cells, attempt->count, &splitter->capacity, 64, sizeof *splitter->cells);
     splitter->cells[attempt->count++] = (struct gs_sheet_cell){.kind = is_quoted ? GS_SHEET_STRING : GS_SHEET_TYPED,
                                                                .text = gs_slice_make(begin, (size_t)(end - begin))};
-    return 0;
 }
 
 static void pass_line_end(struct attempt *attempt) {
@@ -128,7 +125,7 @@ static enum outcome take_cell(struct attempt *attempt, const uint8_t **ret_begin
     return is_decided || attempt->last ? ROW : MORE;
 }
 
-static enum outcome take_row(struct attempt *attempt, int *ret_error) {
+static enum outcome take_row(struct attempt *attempt) {
     for (;;) {
         const uint8_t *begin = NULL;
         const uint8_t *end = NULL;
@@ -137,8 +134,8 @@ static enum outcome take_row(struct attempt *attempt, int *ret_error) {
         if (outcome != ROW) {
             return outcome;
         }
-        *ret_error = add_cell(attempt, begin, end, is_quoted);
-        if (*ret_error != 0 || attempt->at == attempt->end) {
+        add_cell(attempt, begin, end, is_quoted);
+        if (attempt->at == attempt->end) {
             return ROW;
         }
         if (*attempt->at == attempt->splitter->separator) {
@@ -216,6 +213,7 @@ static void finish(struct gs_sheet_splitter *splitter, const struct attempt *att
                                            (splitter->nothing != NULL && strcmp(splitter->nothing, "\\N") == 0)
                                      : is_nothing;
         cell->whole = is_told ? (struct gs_slice){0} : whole;
+        cell->is_quoted = is_quoted && !is_told;
         splitter->has_null |= is_null;
         cell->kind = cell->text.length > 0 && !is_nothing ? GS_SHEET_TYPED : GS_SHEET_EMPTY;
         if ((is_quoted || splitter->dialect == GS_SHEET_DATABASE) && !is_nothing && whole.length != cell->text.length) {
@@ -282,9 +280,9 @@ static int attempt_row(struct gs_sheet_splitter *splitter, struct attempt *ret_a
         }
         *ret_attempt = (struct attempt){
             .splitter = splitter, .at = text->bytes + text->at, .end = text->bytes + text->end, .last = text->ended};
-        *ret_outcome = take_row(ret_attempt, &error);
-        if (error != 0 || *ret_outcome != MORE || text->end - text->at > GS_SHEET_ROW_BYTES_MAX) {
-            return error;
+        *ret_outcome = take_row(ret_attempt);
+        if (*ret_outcome != MORE || text->end - text->at > GS_SHEET_ROW_BYTES_MAX) {
+            return 0;
         }
         error = gs_sheet_text_more(text);
     } while (error == 0);

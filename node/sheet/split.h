@@ -28,7 +28,7 @@ struct gs_sheet_splitter {
     uint64_t escape_line;
 };
 
-/* Reads the next row. Returns 1, 0 at the end, GS_EIO or GS_ENOMEM. An empty line is a row without cells. */
+/* Reads the next row. Returns 1, 0 at the end or GS_EIO. An empty line is a row without cells. */
 int gs_sheet_split(struct gs_sheet_splitter *splitter, struct gs_sheet_row *ret_row);
 void gs_sheet_splitter_close(struct gs_sheet_splitter *splitter);
 

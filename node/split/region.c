@@ -150,9 +150,8 @@ static int set_migrated(void *context, const struct gs_note_row *row) {
 }
 
 int gs_split_region_attach(struct gs_split_region *region, struct gs_problem *problem) {
-    int error = gs_shared_open(region->settings.url, GS_SHARED_WRITER, &region->shared);
-    error = error != 0 ? gs_split_region_report(region, error, problem)
-                       : gs_note_rows_inspect(region->store, GS_NOTE_MIGRATED, set_migrated, region, problem);
+    gs_shared_open(region->settings.url, GS_SHARED_WRITER, &region->shared);
+    int error = gs_note_rows_inspect(region->store, GS_NOTE_MIGRATED, set_migrated, region, problem);
     return error == 0 && region->shared != NULL
                ? region->shared->methods->read_state(region->shared, &region->sharing, problem)
                : error;

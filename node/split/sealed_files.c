@@ -87,9 +87,8 @@ static bool is_misplaced(const struct transfer *transfer, const char *name) {
 
 static int add_part(struct transfer *transfer) {
     struct gs_store *store = transfer->region->store;
-    int error = transfer->part.bytes.failed;
     hash_part(transfer);
-    error = error != 0 ? error : store->methods->split->add_part(store, transfer->number++, &transfer->part);
+    int error = store->methods->split->add_part(store, transfer->number++, &transfer->part);
     transfer->part.bytes.length = 0;
     GS_FAILPOINT("split.step");
     return report(transfer, error);
@@ -118,7 +117,7 @@ static int save_note(struct transfer *transfer, const char *folder, const char *
         error = 0;
     } else {
         gs_problem_set(transfer->problem, error, NULL,
-                       "cannot read the note %s: %s; see docs/runbook.md, \"Metadata is damaged\"", name,
+                       "cannot read the note %s: %s; see docs/operations/runbook.md, \"Metadata is damaged\"", name,
                        gs_error_message(error));
     }
     gs_buffer_close(bytes);
@@ -289,7 +288,6 @@ static int read_file(struct transfer *transfer, int fd, struct gs_buffer *out) {
     for (bool has_more = true; error == 0 && has_more;) {
         if (out != NULL) {
             gs_buffer_append(out, part->bytes.bytes, part->bytes.length);
-            error = report(transfer, out->failed);
         } else if (fd >= 0 && !write_changes(fd, &part->bytes, length)) {
             error = fail(transfer, "write", part->path);
         }
@@ -439,8 +437,9 @@ static int complete_directory(struct transfer *transfer) {
                : error;
 }
 
-/* Imports the files of an earlier release that are not sealed. If this release has run the node in the directory and
- * found none, the store still awaits them from another one. */
+/* This code exists only for old data: it reads the unsealed note files of releases up to 0.6, and runs when the
+ * files of a sealed store are installed. If this release has run the node in the directory and found none, the store
+ * still awaits them from another one. */
 static int import_files(const struct gs_split_region *region, bool *ret_awaits_files, struct gs_problem *problem) {
     const char *folder = region->settings.notes_directory;
     struct gs_note_report found = {0};

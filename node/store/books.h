@@ -35,8 +35,8 @@ struct gs_books_methods {
     /* The number of rows that are queued or being written. */
     uint32_t (*waiting)(struct gs_books *books);
     /* Calls `visit` for each sync job, including jobs that are not yet written to the database. The call blocks.
-     * Returns 0, the visitor's result, GS_ESTORE, GS_ENOMEM, or GS_EBUSY if another program has locked the jobs. While
-     * such a lock keeps rows from being written, the visit omits those. */
+     * Returns 0, the visitor's result, GS_ESTORE, or GS_EBUSY if another program has locked the jobs. While such a lock
+     * keeps rows from being written, the visit omits those. */
     int (*visit_jobs)(struct gs_books *books, gs_notes_fn visit, void *context, struct gs_problem *problem);
     /* Writes the queued rows, unless the database is unavailable, and frees `books`. */
     void (*close)(struct gs_books *books);

@@ -18,7 +18,7 @@ struct gs_slice gs_value_compress(struct gs_slice value, struct gs_buffer *room)
     const size_t bound = ZSTD_compressBound(value.length);
     room->length = 0;
     uint8_t *frame = gs_buffer_reserve(room, bound);
-    const size_t length = frame != NULL ? ZSTD_compress(frame, bound, value.bytes, value.length, LEVEL) : value.length;
+    const size_t length = ZSTD_compress(frame, bound, value.bytes, value.length, LEVEL);
     return !ZSTD_isError(length) && length < value.length - value.length / 8 ? gs_slice_make(frame, length) : value;
 }
 

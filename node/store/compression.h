@@ -13,10 +13,10 @@ bool gs_is_compressed(struct gs_slice stored);
  * must not lie in `room`. The caller closes `room`, also after an error. */
 
 /* Returns the bytes to store for `value`, which must not begin like a frame. They are `value` itself if compression
- * saves less than an eighth, or if memory is short. */
+ * saves less than an eighth. */
 struct gs_slice gs_value_compress(struct gs_slice value, struct gs_buffer *room);
-/* Replaces the stored bytes in `*value` with the original ones. Any input is safe. Returns 0, GS_ENOMEM, or GS_ECORRUPT
- * if the frame is malformed or has more than `length_max` bytes. After an error, `*value` is unchanged. */
+/* Replaces the stored bytes in `*value` with the original ones. Any input is safe. Returns 0 or GS_ECORRUPT if the
+ * frame is malformed or has more than `length_max` bytes. After an error, `*value` is unchanged. */
 int gs_value_expand(struct gs_slice *value, size_t length_max, struct gs_buffer *room);
 
 #endif

@@ -16,7 +16,7 @@ struct gs_conversion_methods {
 
     /* Copies everything from the source's database `file` except the history index and the records after the base,
      * which the caller then appends. The file may be of any release, and is only read. GS_ECORRUPT, GS_EVERSION,
-     * GS_EINVAL, GS_ESTORE, GS_EIO, GS_ENOMEM. */
+     * GS_EINVAL, GS_ESTORE, GS_EIO. */
     int (*copy_tables)(struct gs_store *store, const char *file, const struct gs_copy_progress *progress,
                        struct gs_problem *problem);
 };

@@ -67,18 +67,18 @@ struct gs_store_engine {
     /* Runs a walk (note_place.h) on one connection, over a store that another process may be writing, and that may not
      * be migrated yet. NULL if the engine writes nothing to a disk. */
     int (*look_notes)(const char *location, const struct gs_note_walk *walk, struct gs_problem *problem);
-    /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_ENOMEM, or
-     * GS_EIO if no thread can be started. NULL if the engine has no reporting tables. */
+    /* Opens the reporting tables (books.h), even while the server is unavailable. The URL is copied. GS_EIO if no
+     * thread can be started. NULL if the engine has no reporting tables. */
     int (*open_books)(const char *url, struct gs_books **ret_books);
-    /* Returns the table of current states (state_table.h) without connecting, or NULL when out of memory. The URL is
-     * borrowed. NULL if the engine has no such table. */
+    /* Returns the table of current states (state_table.h) without connecting. The URL is borrowed. NULL if the engine
+     * has no such table. */
     struct gs_state_table *(*open_state_table)(const char *url);
-    /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. GS_ENOMEM. NULL if
-     * several processes cannot share the store. */
-    int (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
+    /* Opens the lease store (lease.h) for the process `id`, without connecting. The URL is copied. NULL if several
+     * processes cannot share the store. */
+    void (*open_lease)(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
     /* Opens the tables that let another machine continue the region, for gs_shared_open. NULL if the store is on the
      * node's own disk. */
-    int (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
+    void (*open_shared)(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
     /* Does one bounded step of removing erased data from the copies of the log that releases up to 0.8 have set aside,
      * on a separate connection. Returns GS_ENOTFOUND when all copies are finished. After any other error, which

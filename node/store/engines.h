@@ -11,7 +11,7 @@
 int gs_store_open_audit(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                         struct gs_problem *problem);
 
-/* An empty log in memory that dies with the store. GS_ENOMEM, GS_EINVAL (nothing follows "memory:"). */
+/* An empty log in memory that dies with the store. GS_EINVAL (nothing follows "memory:"). */
 int gs_memory_open(const char *rest, struct gs_store **ret_store, struct gs_problem *problem);
 
 /* Readers of the past beside a node that runs; see gs_store_look. */
@@ -66,7 +66,7 @@ int gs_postgres_compact(const char *url, const struct gs_copy_progress *progress
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books);
 struct gs_state_table *gs_postgres_open_state_table(const char *url);
 void gs_postgres_expire_idle_locks(void);
-int gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
-int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared);
+void gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store);
+void gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared);
 
 #endif

@@ -4,8 +4,6 @@
 #include "node/base/table.h"
 #include "node/store/subject_removal.h"
 
-#include <globalstate/error.h>
-
 #include <pthread.h>
 #include <sodium.h>
 #include <stdatomic.h>
@@ -76,9 +74,6 @@ static bool hides_data(struct gs_erased *erased, struct gs_slice detached, gs_hl
 
 struct gs_erased *gs_erased_new(void) {
     struct set *set = calloc(1, sizeof *set);
-    if (set == NULL) {
-        return NULL;
-    }
     set->readers =
         (struct gs_erased){.has = has, .hides_actor = hides_actor, .hides_data = hides_data, .generation = generation};
     pthread_mutex_init(&set->lock, NULL);
@@ -103,65 +98,56 @@ void gs_erased_free(struct gs_erased *erased) {
     }
 }
 
-static int insert(struct set *set, struct gs_slice name) {
+static void insert(struct set *set, struct gs_slice name) {
     if (gs_table_find(&set->table, name) != NULL) {
-        return 0;
+        return;
     }
     struct gs_table_entry *entry = gs_arena_alloc(&set->arena, sizeof *entry + name.length);
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     *entry = (struct gs_table_entry){.key = gs_slice_make(memcpy(entry + 1, name.bytes, name.length), name.length)};
-    return gs_table_insert(&set->table, entry);
+    gs_table_insert(&set->table, entry);
 }
 
-int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces) {
+void gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces) {
     struct set *set = (struct set *)erased;
     if (count == 0 && (!replaces || generation(erased) == 0)) {
-        return 0;
+        return;
     }
-    int error = 0;
     pthread_mutex_lock(&set->lock);
     if (replaces) {
         clear(set);
     }
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
-        error = insert(set, names[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        insert(set, names[i]);
     }
     atomic_fetch_add(&set->generation, 1);
     pthread_mutex_unlock(&set->lock);
-    return error;
 }
 
-/* NULL when out of memory. */
 static struct subject *obtain_subject(struct set *set, struct gs_slice id) {
     struct subject *subject = (struct subject *)gs_table_find(&set->subjects, id);
     if (subject != NULL) {
         return subject;
     }
     subject = gs_arena_alloc(&set->subject_arena, sizeof *subject + id.length);
-    if (subject == NULL) {
-        return NULL;
-    }
     *subject = (struct subject){.entry.key = gs_slice_make(memcpy(subject + 1, id.bytes, id.length), id.length)};
-    return gs_table_insert(&set->subjects, &subject->entry) == 0 ? subject : NULL;
+    gs_table_insert(&set->subjects, &subject->entry);
+    return subject;
 }
 
-int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff) {
+void gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff) {
     struct set *set = (struct set *)erased;
     pthread_mutex_lock(&set->lock);
     struct subject *subject = obtain_subject(set, id);
-    if (subject != NULL && cutoff > subject->confirmed) {
+    if (cutoff > subject->confirmed) {
         subject->confirmed = cutoff;
     }
-    if (subject != NULL && cutoff > subject->cutoff) {
+    if (cutoff > subject->cutoff) {
         subject->cutoff = cutoff;
         subject->removal = (struct gs_subject_removal){0};
         atomic_store(&set->latest_cutoff, gs_hlc_observe(atomic_load(&set->latest_cutoff), cutoff));
         atomic_fetch_add(&set->generation, 1);
     }
     pthread_mutex_unlock(&set->lock);
-    return subject != NULL ? 0 : GS_ENOMEM;
 }
 
 void gs_erased_doubt_subjects(struct gs_erased *erased) {

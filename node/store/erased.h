@@ -19,18 +19,18 @@ struct gs_erased {
     uint64_t (*generation)(struct gs_erased *erased);
 };
 
-/* Creates an empty set of erased aggregates and subjects. Returns NULL when out of memory. */
+/* Creates an empty set of erased aggregates and subjects. */
 struct gs_erased *gs_erased_new(void);
 /* Frees the set. `erased` may be NULL. */
 void gs_erased_free(struct gs_erased *erased);
 
 /* Copies aggregate names of the form "type/id" into the erased set. With `replaces`, they atomically replace its
- * current names. Returns 0, or GS_ENOMEM if not all names could be added. */
-int gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces);
+ * current names. */
+void gs_erased_add(struct gs_erased *erased, const struct gs_slice *names, uint32_t count, bool replaces);
 
 /* Marks a subject as erased: responses hide it as the actor of events up to the time `cutoff`. The id is copied. The
- * call never lowers a cutoff. Returns 0 or GS_ENOMEM. */
-int gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff);
+ * call never lowers a cutoff. */
+void gs_erased_add_subject(struct gs_erased *erased, struct gs_slice id, gs_hlc cutoff);
 /* The second call withdraws the erasures that were not added again since the first. They stay in effect until then. */
 void gs_erased_doubt_subjects(struct gs_erased *erased);
 void gs_erased_settle_subjects(struct gs_erased *erased);

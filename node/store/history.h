@@ -13,6 +13,8 @@
 #include "node/store/index/version_list.h"
 #include "node/store/log/base.h"
 
+struct gs_event_row_query;
+struct gs_event_rows;
 struct gs_history_reader;
 struct gs_kept_visitor;
 struct gs_publishing_cache;
@@ -46,7 +48,13 @@ struct gs_kept_state {
     struct gs_buffer state; /* GS_ENCODE_FULL; owned */
 };
 
-/* Errors of all: GS_EIO, GS_ECORRUPT, GS_ENOMEM. */
+/* An aggregate, and the greatest version whose state will be read; UINT64_MAX stands for its newest few states. */
+struct gs_history_key {
+    struct gs_slice type, id;
+    uint64_t version;
+};
+
+/* Errors of all: GS_EIO, GS_ECORRUPT. */
 struct gs_history_methods {
     int (*begin)(struct gs_history_reader *reader);
     void (*end)(struct gs_history_reader *reader);
@@ -67,6 +75,13 @@ struct gs_history_methods {
     int (*entries)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,
                    const struct gs_history_range *range, struct gs_history_entry *ret_entries, uint32_t max,
                    uint32_t *ret_count);
+    /* Fills the empty `ret_rows` (event_row.h). NULL if the index has only entries. */
+    int (*event_rows)(struct gs_history_reader *reader, const struct gs_event_row_query *query,
+                      struct gs_event_rows *ret_rows);
+    /* The version of the newest kept state without an event after `clock`, or 0. It is not checked against the state's
+     * hash. NULL if trying the states in turn is cheap enough. */
+    int (*state_until)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, gs_hlc clock,
+                       uint64_t *ret_version);
     /* NULL: nobody takes entries out. Else people drop months of events from the index: it has those of the time's
      * month from the record at `ret_position` on (UINT64_MAX: none). May read all entries of a month. */
     int (*entries_from)(struct gs_history_reader *reader, gs_hlc clock, uint64_t *ret_position);
@@ -80,6 +95,10 @@ struct gs_history_methods {
     /* The newest kept state of an aggregate up to `version`; `ret_state` is zeroed or reused. GS_ENOTFOUND. */
     int (*state)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id, uint64_t version,
                  struct gs_kept_state *ret_state);
+    /* Announces calls of `state`, `version` and `entries` for these keys, roughly in this order, so that the engine
+     * looks up many at once. No result changes. The keys are copied, and count until the next call, `visit_derived`
+     * (engine.h) or `end`. NULL if the engine is embedded, so that a lookup costs no round trip. */
+    void (*expect_keys)(struct gs_history_reader *reader, const struct gs_history_key *keys, uint32_t count);
     /* The version of an erased aggregate up to which its values are removed (removal.h), or 0, and whether that
      * removal left unsealed values. NULL if the engine writes nothing to a disk. */
     int (*removed_version)(struct gs_history_reader *reader, struct gs_slice type, struct gs_slice id,

@@ -35,9 +35,7 @@ int gs_last_backup_write(const char *url, const char *data_dir, const struct gs_
                          struct gs_problem *problem) {
     struct gs_shared *shared = NULL;
     struct gs_shared_state state = {0};
-    if (gs_shared_open(url, GS_SHARED_WRITER, &shared) != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
+    gs_shared_open(url, GS_SHARED_WRITER, &shared);
     bool has_file = write_file(data_dir, backup) == 0;
     int error = shared != NULL ? shared->methods->read_state(shared, &state, problem) : 0;
     if (error == 0 && shared != NULL && state.in_use) {
@@ -62,7 +60,7 @@ struct gs_last_backup gs_last_backup_read(const char *data_dir) {
     struct gs_last_backup backup = {0};
     int error = gs_notes_read(data_dir, NAME, &text);
     gs_buffer_byte(&text, '\0');
-    if (error == 0 && text.failed == 0) {
+    if (error == 0) {
         char *end = NULL;
         uint64_t number = strtoull((const char *)text.bytes, &end, DECIMAL);
         if (*end == '\n' && number <= INT64_MAX) {

@@ -25,8 +25,8 @@ struct gs_last_backup {
     struct gs_verified_prefix verified;
 };
 
-/* Records the region's last backup where its processes can read it. Returns 0, or else GS_EIO, GS_ESTORE or GS_ENOMEM
- * with `problem` set. */
+/* Records the region's last backup where its processes can read it. Returns 0, or else GS_EIO or GS_ESTORE with
+ * `problem` set. */
 int gs_last_backup_write(const char *url, const char *data_dir, const struct gs_last_backup *backup,
                          struct gs_problem *problem);
 /* Returns the record in the data directory. Members that cannot be read are zero. */

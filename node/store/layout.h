@@ -1,4 +1,4 @@
-/* The layout of the tables in a database server: "plain" or "compact" (docs/postgresql.md). A database records its own
+/* The layout of the tables in a database server: "plain" or "compact" (postgresql.md). A database records its own
  * layout, so the choice of a process applies only to the databases that the process creates. */
 #ifndef GS_NODE_STORE_LAYOUT_H
 #define GS_NODE_STORE_LAYOUT_H

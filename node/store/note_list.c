@@ -27,15 +27,8 @@ int gs_note_list_put(struct gs_note_list *list, const char *name, struct gs_slic
         return GS_EINVAL;
     }
     struct gs_note_change *change = calloc(1, sizeof *change);
-    if (change == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(change->name, name, strlen(name) + 1);
     gs_buffer_append(&change->bytes, bytes.bytes, bytes.length);
-    if (change->bytes.failed != 0) {
-        free_change(change);
-        return GS_ENOMEM;
-    }
     insert(list, change);
     return 0;
 }

@@ -17,8 +17,8 @@ struct gs_note_list {
     struct gs_note_change *first;
 };
 
-/* Copies `bytes`, and replaces an earlier change of the same note. Returns 0, GS_ENOMEM, or GS_EINVAL for an invalid
- * name or size. */
+/* Copies `bytes`, and replaces an earlier change of the same note. Returns 0 or GS_EINVAL for an invalid name or
+ * size. */
 int gs_note_list_put(struct gs_note_list *list, const char *name, struct gs_slice bytes);
 /* Moves all changes of `later` to `list`, where they replace the changes of the same notes. */
 void gs_note_list_move(struct gs_note_list *list, struct gs_note_list *later);

@@ -23,7 +23,7 @@ int gs_note_row_set(struct gs_note_row *row, struct gs_slice name, struct gs_sli
     row->is_intact = checksum.length == sizeof expected && memcmp(checksum.bytes, expected, sizeof expected) == 0;
     row->bytes.length = 0;
     gs_buffer_append(&row->bytes, bytes.bytes, bytes.length);
-    return row->bytes.failed;
+    return 0;
 }
 
 int gs_note_changes_add(struct gs_note_changes *changes, const struct gs_note_place *place, const char *name,
@@ -120,7 +120,7 @@ int gs_note_rows_inspect(struct gs_store *store, const char *prefix,
 static int require_intact(const struct gs_note_row *row, struct gs_problem *problem) {
     return row->is_intact ? 0
                           : gs_problem_set(problem, GS_ECORRUPT, NULL,
-                                           "the row %s of the table notes is damaged; see docs/runbook.md, "
+                                           "the row %s of the table notes is damaged; see docs/operations/runbook.md, "
                                            "\"Metadata is damaged\"",
                                            row->name);
 }
@@ -148,7 +148,7 @@ static int take_bytes(void *context, const char *name, struct gs_slice bytes) {
     struct gs_buffer *out = context;
     (void)name;
     gs_buffer_append(out, bytes.bytes, bytes.length);
-    return out->failed != 0 ? out->failed : FOUND;
+    return FOUND;
 }
 
 /* Reads from `store`, or if that is NULL, from the store at `url`. */

@@ -3,8 +3,8 @@
  * A note that affects results is a row of the store's table `notes`, with a checksum. It commits together with the
  * records that rely on it or before them, and it is never committed before an earlier append.
  *
- * The functions block, and belong to the thread that uses the store. Unless stated otherwise, they return 0, GS_ENOMEM
- * or an error of gs_store_methods.append. */
+ * The functions block, and belong to the thread that uses the store. Unless stated otherwise, they return 0 or an error
+ * of gs_store_methods.append. */
 #ifndef GS_NODE_STORE_NOTE_PLACE_H
 #define GS_NODE_STORE_NOTE_PLACE_H
 
@@ -29,7 +29,7 @@ struct gs_note_methods {
     int (*read)(struct gs_store *store, const char *from, const char *before, struct gs_note_row *row);
 };
 
-/* Lets an engine fill a row. Returns GS_ECORRUPT for an invalid name, or GS_ENOMEM. */
+/* Lets an engine fill a row. Returns GS_ECORRUPT for an invalid name. */
 int gs_note_row_set(struct gs_note_row *row, struct gs_slice name, struct gs_slice checksum, struct gs_slice bytes);
 
 /* A visit of the rows between two bounds, which are those of gs_note_methods.read. */
@@ -57,8 +57,7 @@ struct gs_note_changes {
     struct gs_note_list rows, files;
 };
 
-/* Adds a change, which removes the note if `bytes` is empty. It does not use the store. Errors: GS_ENOMEM, GS_EINVAL.
- */
+/* Adds a change, which removes the note if `bytes` is empty. It does not use the store. Errors: GS_EINVAL. */
 int gs_note_changes_add(struct gs_note_changes *changes, const struct gs_note_place *place, const char *name,
                         struct gs_slice bytes);
 void gs_note_changes_close(struct gs_note_changes *changes);

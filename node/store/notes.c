@@ -68,12 +68,12 @@ static int read_file(const char *path, struct gs_buffer *out) {
             continue;
         }
         if (count <= 0) {
-            error = count < 0 ? GS_EIO : out->failed;
+            error = count < 0 ? GS_EIO : 0;
             break;
         }
         gs_buffer_append(out, chunk, (size_t)count);
-        if (out->failed != 0 || out->length > HEAD_SIZE + GS_NOTES_BYTES_MAX) {
-            error = out->failed != 0 ? out->failed : GS_ETOOBIG;
+        if (out->length > HEAD_SIZE + GS_NOTES_BYTES_MAX) {
+            error = GS_ETOOBIG;
             break;
         }
     }
@@ -107,7 +107,6 @@ static int read_note(const char *directory, const char *name, struct gs_buffer *
     }
     if (error == 0) {
         gs_buffer_append(out, bytes.bytes, bytes.length);
-        error = out->failed;
     }
     gs_buffer_close(&file);
     return error;
@@ -201,8 +200,7 @@ int gs_notes_put(const char *directory, const char *name, struct gs_slice bytes)
     gs_buffer_append(&file, mark, MARK_SIZE);
     gs_buffer_append(&file, checksum, sizeof checksum);
     gs_buffer_append(&file, bytes.bytes, bytes.length);
-    int error =
-        file.failed != 0 ? file.failed : gs_file_write(next, 0600, gs_slice_make(file.bytes, file.length), NULL);
+    int error = gs_file_write(next, 0600, gs_slice_make(file.bytes, file.length), NULL);
     gs_buffer_close(&file);
     return error != 0 ? error : gs_file_commit(next, path, NULL);
 }

@@ -24,13 +24,13 @@ bool gs_notes_name_valid(const char *name);
 /* The SHA-256 of the name, a zero byte and the bytes, which a migration can also compute in SQL. */
 void gs_notes_checksum(const char *name, struct gs_slice bytes, uint8_t ret_checksum[GS_NOTES_CHECKSUM_SIZE]);
 /* Walks all notes, in no particular order; makes the directory if it is absent. Files with other names are not notes.
- * 0, the visitor's result, or GS_EIO, GS_ECORRUPT, GS_ETOOBIG, GS_ENOMEM with a line in `problem`. */
+ * 0, the visitor's result, or GS_EIO, GS_ECORRUPT or GS_ETOOBIG with a line in `problem`. */
 int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem);
 /* The same for the names alone. */
 int gs_notes_list(const char *directory, int (*visit)(void *context, const char *name), void *context,
                   struct gs_problem *problem);
 /* Appends one note, and nothing after an error. Returns 0, GS_ENOTFOUND, GS_EIO, GS_ECORRUPT (its checksum does not
- * match), GS_EINVAL, GS_ETOOBIG or GS_ENOMEM. */
+ * match), GS_EINVAL or GS_ETOOBIG. */
 int gs_notes_read(const char *directory, const char *name, struct gs_buffer *out);
 /* True if the note is readable, and was written by a release up to 0.6. */
 bool gs_notes_lacks_checksum(const char *directory, const char *name);

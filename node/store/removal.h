@@ -1,8 +1,8 @@
 /* The methods with which a store removes the values of erased aggregates (node/runtime/jobs/remover.h has the order).
  *
  * Each call does a bounded amount of work in one transaction, and can be repeated. A transaction may be lost in a
- * crash, but only together with all later ones. All methods return 0, GS_ESTORE or GS_EBUSY (nothing was done;
- * try again), GS_ENOMEM, GS_ECORRUPT, or GS_EIO (the store has failed). */
+ * crash, but only together with all later ones. All methods return 0, GS_ESTORE or GS_EBUSY (nothing was done; try
+ * again), GS_ECORRUPT, or GS_EIO (the store has failed). */
 #ifndef GS_NODE_STORE_REMOVAL_H
 #define GS_NODE_STORE_REMOVAL_H
 
@@ -52,8 +52,8 @@ struct gs_removal_methods {
 struct gs_aside_removal {
     const struct gs_erased_state *states;
     uint32_t count;
-    /* Appends the record without the erased data to `out`, or nothing if it has none. A record for which it returns
-     * another error than GS_ENOMEM is skipped. */
+    /* Appends the record without the erased data to `out`, or nothing if it has none. A record for which it returns an
+     * error is skipped. */
     int (*strip)(void *context, struct gs_slice record, struct gs_buffer *out);
     void *context;
 };

@@ -21,11 +21,13 @@
 struct gs_restore_methods {
     /* Returns GS_EINVAL if the location has the mark, or an error of reading it. A node may be writing to the store. */
     int (*check_finished)(const char *location, struct gs_problem *problem);
+    /* Optional. Returns GS_EBUSY if the database has any table, or a schema of another program. */
+    int (*check_empty)(const char *location, struct gs_problem *problem);
     /* Marks the location, discards the data of an earlier unfinished store, loads the file `dump` unless that is NULL,
      * and opens the result. Returns GS_EBUSY if the location has any other store, and the errors of gs_store_open. */
     int (*begin)(const char *location, const char *dump, struct gs_store **ret_store, struct gs_problem *problem);
     /* Optional. After the last row has been written, restores what a studio has added to the dumped store. Appends a
-     * warning for everything that differs from that store. GS_ESTORE, GS_EIO, GS_ENOMEM. */
+     * warning for everything that differs from that store. GS_ESTORE, GS_EIO. */
     int (*add)(struct gs_store *store, struct gs_buffer *warnings, struct gs_problem *problem);
     /* Optional. Appends a warning for everything that may differ after a restore of `dump`. GS_EIO, GS_EINVAL. */
     int (*predict)(const char *dump, struct gs_buffer *warnings, struct gs_problem *problem);

@@ -18,7 +18,7 @@ struct gs_segment_step {
 
 /* Writes at most one segment, atomically. Call it on the thread that calls `project`; other methods may run at the same
  * time. A damaged row stays as it is, and sets `met_damage`. Errors are reported as the job `log_segments`, and with
- * GS_SEGMENTS_ALL also in `store->trouble`. GS_ESTORE (may be tried again), GS_ECORRUPT, GS_ETOOBIG, GS_ENOMEM. */
+ * GS_SEGMENTS_ALL also in `store->trouble`. GS_ESTORE (may be tried again), GS_ECORRUPT, GS_ETOOBIG. */
 int gs_store_write_segment(struct gs_store *store, enum gs_segments_scope scope, struct gs_segment_step *ret_step);
 
 #endif

@@ -14,12 +14,12 @@ bool gs_shared_lists(const struct gs_buffer *names, const char *name) {
     return count > 0 && bsearch(name, names->bytes, count, GS_SHARED_NAME_SIZE, compare_descending) != NULL;
 }
 
-int gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared) {
+void gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared) {
     const struct gs_store_engine *engine = gs_store_engine_of(url, NULL);
     *ret_shared = NULL;
-    return engine != NULL && engine->open_shared != NULL
-               ? engine->open_shared(url, role == GS_SHARED_WRITER, ret_shared)
-               : 0;
+    if (engine != NULL && engine->open_shared != NULL) {
+        engine->open_shared(url, role == GS_SHARED_WRITER, ret_shared);
+    }
 }
 
 void gs_shared_close(struct gs_shared *shared) {

@@ -3,8 +3,8 @@
  * the region has standbys. An engine supports them if it has `open_shared` (engine.h).
  *
  * A `gs_shared` is one connection, which is made on demand. Its methods block, and any thread may call them. Unless a
- * method says otherwise, it returns 0, GS_ENOMEM, or GS_ESTORE if the database is unavailable or rejects the statement;
- * the call may then be repeated. A change is durable when its method returns 0. `problem` may be NULL. */
+ * method says otherwise, it returns 0 or GS_ESTORE if the database is unavailable or rejects the statement; the call
+ * may then be repeated. A change is durable when its method returns 0. `problem` may be NULL. */
 #ifndef GS_NODE_STORE_SHARED_H
 #define GS_NODE_STORE_SHARED_H
 
@@ -68,8 +68,8 @@ enum gs_shared_role {
 };
 
 /* Creates a handle to the tables that are shared with standbys, without connecting. Sets `*ret_shared` to NULL if the
- * engine of `url` has no such tables. Returns 0 or GS_ENOMEM. */
-int gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared);
+ * engine of `url` has no such tables. */
+void gs_shared_open(const char *url, enum gs_shared_role role, struct gs_shared **ret_shared);
 /* Closes the connection and frees `shared`, which may be NULL. */
 void gs_shared_close(struct gs_shared *shared);
 /* True if the result of `list_files` has the name. */

@@ -78,8 +78,9 @@ static uint64_t measure_entry(int parent, const char *name) {
 static void measure_store_file(const char *path, const char *name, struct gs_sizes *sizes) {
     char wal[4096];
     (void)snprintf(wal, sizeof wal, "%s-wal", path);
-    gs_sizes_add(sizes, name, true, measure_entry(AT_FDCWD, path) + measure_entry(AT_FDCWD, wal));
+    gs_sizes_add(sizes, name, true, measure_entry(AT_FDCWD, path));
     sizes->items[0].kind = GS_SIZE_HISTORY;
+    gs_sizes_add(sizes, GS_SIZE_WRITE_AHEAD, true, measure_entry(AT_FDCWD, wal));
 }
 
 int gs_sizes_measure(const char *url, const char *directory, struct gs_sizes *ret_sizes) {
@@ -102,7 +103,8 @@ int gs_sizes_measure(const char *url, const char *directory, struct gs_sizes *re
         (void)snprintf(name, sizeof name, "%.*s",
                        journal != NULL ? (int)(journal - entry->d_name) : (int)sizeof name - 1, entry->d_name);
         if (name[0] != '.' && (file == NULL || strcmp(name, file_name) != 0)) {
-            gs_sizes_add(&sizes, name, true, measure_entry(dirfd(folder), entry->d_name));
+            gs_sizes_add(&sizes, journal != NULL ? GS_SIZE_WRITE_AHEAD : name, true,
+                         measure_entry(dirfd(folder), entry->d_name));
         }
     }
     if (folder != NULL) {

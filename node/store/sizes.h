@@ -7,6 +7,9 @@
 
 enum { GS_SIZES_MAX = 64, GS_SIZE_NAME_MAX = 63 };
 
+/* The item for all of SQLite's write-ahead files. They are reused, so their size says nothing about growth. */
+#define GS_SIZE_WRITE_AHEAD "(write-ahead files)"
+
 enum gs_size_kind { GS_SIZE_HISTORY, GS_SIZE_AUDIT, GS_SIZE_STATES, GS_SIZE_OTHER, GS_SIZE_KINDS };
 
 /* Zero-initialize it. When it is full, further items are added to the last one. */

@@ -2,7 +2,7 @@
  * and the *sealed files*, which are copies of the files in the data directory.
  *
  * The methods block, and run on the store's thread. A change is atomic, and durable when its method returns 0. They
- * return 0, GS_ESTORE, GS_EIO, GS_ECORRUPT or GS_ENOMEM, and the store's `trouble` may have the cause. */
+ * return 0, GS_ESTORE, GS_EIO or GS_ECORRUPT, and the store's `trouble` may have the cause. */
 #ifndef GS_NODE_STORE_SPLIT_H
 #define GS_NODE_STORE_SPLIT_H
 

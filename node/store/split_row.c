@@ -88,5 +88,5 @@ int gs_split_row_load_part(const char *path, struct gs_slice bytes, struct gs_sp
     (void)snprintf(part->path, sizeof part->path, "%s", path);
     part->bytes.length = 0;
     gs_buffer_append(&part->bytes, bytes.bytes, bytes.length);
-    return part->bytes.failed;
+    return 0;
 }

@@ -17,7 +17,7 @@ int gs_split_row_parse(const char *const columns[GS_SPLIT_ROW_COLUMNS], struct g
  * engine's table `shard`. Returns 0 or GS_EINVAL. */
 int gs_split_row_format(const struct gs_split_state *state, const char *only_row, char ret_sql[GS_SPLIT_ROW_SQL_SIZE]);
 
-/* Copies a row of the table `split_files` into `part`. Returns 0, GS_ECORRUPT or GS_ENOMEM. */
+/* Copies a row of the table `split_files` into `part`. Returns 0 or GS_ECORRUPT. */
 int gs_split_row_load_part(const char *path, struct gs_slice bytes, struct gs_split_part *part);
 
 #endif

@@ -8,7 +8,7 @@ static int add_key(void *context, const struct gs_state_key *key) {
     *copy = *key;
     copy->type.bytes = gs_arena_copy(&page->names, key->type.bytes, key->type.length);
     copy->id.bytes = gs_arena_copy(&page->names, key->id.bytes, key->id.length);
-    return copy->type.bytes != NULL && copy->id.bytes != NULL ? 0 : GS_ENOMEM;
+    return 0;
 }
 
 int gs_state_page_read(struct gs_store *store, const struct gs_state_key *from, struct gs_state_page *page) {

@@ -1,6 +1,6 @@
 /* What an engine provides for deleting damaged states (node/runtime/repair/sweeper.h) and foreign ones
- * (node/runtime/jobs/pruner.h). The methods run on the store's thread. They return 0, GS_ESTORE, GS_EIO, GS_ENOMEM, or
- * GS_ECORRUPT if the table cannot be read. */
+ * (node/runtime/jobs/pruner.h). The methods run on the store's thread. They return 0, GS_ESTORE, GS_EIO, or GS_ECORRUPT
+ * if the table cannot be read. */
 #ifndef GS_NODE_STORE_STATE_SWEEP_H
 #define GS_NODE_STORE_STATE_SWEEP_H
 

@@ -1,8 +1,8 @@
 /* The table of current states for SQL queries. An engine supports it if it has `open_state_table` (engine.h).
  *
  * A `gs_state_table` is a connection of its own, which is made on demand, so no commit waits for a lock on the table.
- * One thread at a time may use it. Its methods block, and can be repeated. They return 0, GS_ENOMEM, GS_EIO if the
- * server has rejected the statement, or GS_ESTORE if the connection is lost, possibly with earlier writes. */
+ * One thread at a time may use it. Its methods block, and can be repeated. They return 0, GS_EIO if the server has
+ * rejected the statement, or GS_ESTORE if the connection is lost, possibly with earlier writes. */
 #ifndef GS_NODE_STORE_STATE_TABLE_H
 #define GS_NODE_STORE_STATE_TABLE_H
 

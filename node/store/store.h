@@ -92,15 +92,15 @@ struct gs_store_methods {
 
     /* Indexes the log further for readers of the past (history.h), about `events_max` events of it; `ret_more` if there
      * is more to do. What it writes is not synced: it is rebuilt from the log if it is lost. GS_ESTORE (nothing was
-     * done; may be tried again), GS_ECORRUPT (a record; the index ends before it), GS_ENOMEM, GS_EIO (fail-stop). */
+     * done; may be tried again), GS_ECORRUPT (a record; the index ends before it), GS_EIO (fail-stop). */
     int (*project)(struct gs_store *store, uint32_t events_max, bool *ret_more);
 
     /* Optional. Discards the index, so that `project` rebuilds it from the log. No reader of the past is open. With a
-     * base, this may read the whole log. GS_ESTORE (nothing was done), GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+     * base, this may read the whole log. GS_ESTORE (nothing was done), GS_ECORRUPT, GS_EIO. */
     int (*forget_index)(struct gs_store *store);
 
     /* A reader of the past; any number of them, and each may be used by another thread than the store's. They must be
-     * closed before the store is, unless the engine is on disk. GS_ENOMEM, GS_EIO, GS_ECORRUPT. */
+     * closed before the store is, unless the engine is on disk. GS_EIO, GS_ECORRUPT. */
     int (*open_history)(struct gs_store *store, struct gs_history_reader **ret_reader);
 
     /* NULL, and `visit_kept`, `forget_kept` and `replay_after` with it: the engine keeps nothing, and every start
@@ -114,7 +114,7 @@ struct gs_store_methods {
     int (*add_pieces)(struct gs_store *store, const struct gs_keep_state *state, const struct gs_pieces *pieces);
     int (*sweep_pieces)(struct gs_store *store, bool *ret_more);
     /* GS_ENOTFOUND (nothing was ever kept), GS_ECORRUPT (something does not match its hash: `problem` names it), the
-     * visitor's result, GS_EIO, GS_ENOMEM. */
+     * visitor's result, GS_EIO. */
     int (*visit_kept)(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
     /* Forgets all that was kept: it was damaged, and the log has it all. GS_ESTORE, GS_EIO. */
     int (*forget_kept)(struct gs_store *store);
@@ -125,14 +125,14 @@ struct gs_store_methods {
 
     /* Makes an empty store one whose log begins at `base`, with what is kept as of there or later: all of it, durable,
      * or nothing. Replay is then that of what the parts' checkpoint says. GS_EINVAL (the store is not empty, the base
-     * is at 0, or no part has a checkpoint that fits the base), the result of `next`, GS_ESTORE, GS_EIO, GS_ENOMEM. */
+     * is at 0, or no part has a checkpoint that fits the base), the result of `next`, GS_ESTORE, GS_EIO. */
     int (*install)(struct gs_store *store, const struct gs_base *base, gs_store_part_fn next, void *context);
 
     /* Takes all records after position `after` out of the log and appends `kept` (`count` encoded records, one after
      * another; may be none) in their place, durably, all or nothing. The index over the log and all that was kept are
      * forgotten: they are made anew. No reader of the past is open. GS_EINVAL (the log ends before, or it begins at a
-     * base), GS_ECHAIN (`kept` does not continue what is left), GS_ESTORE, GS_EIO, GS_ECORRUPT, GS_ENOMEM; after an
-     * error the store may only be closed. */
+     * base), GS_ECHAIN (`kept` does not continue what is left), GS_ESTORE, GS_EIO, GS_ECORRUPT; after an error the
+     * store may only be closed. */
     int (*cut)(struct gs_store *store, uint64_t after, struct gs_slice kept, uint32_t count);
 
     /* Like `cut`, but the index and the checkpoint are only taken back as far as `rewind` says (index/rewind.h), and
@@ -144,11 +144,11 @@ struct gs_store_methods {
      * of the past is open; afterwards the store may only be closed. GS_ESTORE, GS_EIO. NULL if the engine cannot. */
     int (*clear)(struct gs_store *store);
 
-    /* One step of removing what the log no longer needs (node/model/truncation.h, node/store/log/truncate.h):
-     * records, what the index has of them, kept states that only they made worth keeping; and the base moves. All of it
-     * is durable, together with whatever was kept before, or nothing is done. `ret_truncated->heads` is owned by the
+    /* One step of removing what the log no longer needs (node/model/truncation.h, node/store/log/truncate.h): records,
+     * what the index has of them, kept states that only they made worth keeping; and the base moves. All of it is
+     * durable, together with whatever was kept before, or nothing is done. `ret_truncated->heads` is owned by the
      * caller. GS_ECORRUPT (a record, or no kept state has what is to go: `trouble` says what; nothing was done),
-     * GS_ESTORE, GS_EBUSY, GS_EIO, GS_ENOMEM. */
+     * GS_ESTORE, GS_EBUSY, GS_EIO. */
     int (*truncate)(struct gs_store *store, const struct gs_truncation *truncation, struct gs_truncated *ret_truncated);
 
     /* Puts `record` in the place of the one at `position`, whose batch it holds unchanged:

@@ -29,18 +29,16 @@ void gs_compensation_refuse(struct gs_problem *ret_refusal, int error, const str
     }
 }
 
-int gs_compensation_describe(struct gs_command *command, struct gs_write *write, const struct gs_rollback_plan *plan,
-                             struct gs_slice reason) {
+void gs_compensation_describe(struct gs_command *command, struct gs_write *write, const struct gs_rollback_plan *plan,
+                              struct gs_slice reason) {
     struct gs_buffer data = {0};
     gs_rollback_write_data(plan, reason, &data);
     write->event_type = gs_slice_make(GS_ROLLBACK_EVENT_TYPE, strlen(GS_ROLLBACK_EVENT_TYPE));
     write->cancels = true;
-    write->detached =
-        gs_slice_make(data.failed == 0 ? gs_arena_copy(&command->arena, data.bytes, data.length) : NULL, data.length);
+    write->detached = gs_slice_make(gs_arena_copy(&command->arena, data.bytes, data.length), data.length);
     command->wait_ms = RIGHTS_MS;
     command->waits_max = WAITS_MAX;
     gs_buffer_close(&data);
-    return write->detached.bytes != NULL ? 0 : GS_ENOMEM;
 }
 
 int gs_compensation_plan(struct gs_command *command, const struct gs_past *past, const struct gs_event_change *of,
@@ -64,23 +62,20 @@ int gs_compensation_plan(struct gs_command *command, const struct gs_past *past,
                                            .prefix = "",
                                            .precondition = {.has_version = true, .version = plan.current}};
     gs_rollback_plan_close(&plan);
-    return type.bytes != NULL && id.bytes != NULL ? error : GS_ENOMEM;
+    return error;
 }
 
 /* Names the event and the rules, for an operator who finds the compensation in an aggregate's history. */
-static int describe(struct gs_command *command, struct gs_write *write, const struct gs_violating_event *violating,
-                    const struct gs_rule_finding *finding, struct gs_rollback_plan plan) {
+static void describe(struct gs_command *command, struct gs_write *write, const struct gs_violating_event *violating,
+                     const struct gs_rule_finding *finding, struct gs_rollback_plan plan) {
     struct gs_buffer reason = {0};
     plan.cancelled = &(struct gs_cancelled){.origin = violating->event.origin, .seq = violating->event.seq};
     plan.count = 1;
     plan.confirmed_count = 0;
     gs_buffer_text(&reason, "violates a rule in combination with writes from other regions: ");
     gs_buffer_append(&reason, finding->summary.bytes, finding->summary.length);
-    const int error = reason.failed != 0
-                          ? reason.failed
-                          : gs_compensation_describe(command, write, &plan, gs_slice_make(reason.bytes, reason.length));
+    gs_compensation_describe(command, write, &plan, gs_slice_make(reason.bytes, reason.length));
     gs_buffer_close(&reason);
-    return error;
 }
 
 /* The first `verdicts` of the changes are violation records. Leaves out those for which the event has no room, if one
@@ -120,7 +115,9 @@ int gs_compensation_command(const struct gs_event_cursor *cursor, const struct g
         error = gs_compensation_plan(command, past, &event->changes[i], &goal, &plan, &changes[write->change_count],
                                      problem);
         error = error == GS_EERASED ? 0 : error;
-        error = error == 0 && i == first.change ? describe(command, write, violating, &first, plan) : error;
+        if (error == 0 && i == first.change) {
+            describe(command, write, violating, &first, plan);
+        }
         write->change_count += plan.count; /* 0 if a rollback has canceled the event */
     }
     if (error != 0) {

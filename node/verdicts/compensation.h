@@ -23,9 +23,9 @@ int gs_compensation_command(const struct gs_event_cursor *cursor, const struct g
 int gs_compensation_plan(struct gs_command *command, const struct gs_past *past, const struct gs_event_change *of,
                          const struct gs_rollback_goal *goal, struct gs_rollback_plan *ret_plan,
                          struct gs_write_change *ret_change, struct gs_problem *problem);
-/* Makes `write` a rollback with the data of `plan`, and lets the command wait for rights. Returns 0 or GS_ENOMEM. */
-int gs_compensation_describe(struct gs_command *command, struct gs_write *write, const struct gs_rollback_plan *plan,
-                             struct gs_slice reason);
+/* Makes `write` a rollback with the data of `plan`, and lets the command wait for rights. */
+void gs_compensation_describe(struct gs_command *command, struct gs_write *write, const struct gs_rollback_plan *plan,
+                              struct gs_slice reason);
 /* Copies `problem` into `ret_refusal`, or describes `error` there if `problem` is not set. */
 void gs_compensation_refuse(struct gs_problem *ret_refusal, int error, const struct gs_problem *problem);
 /* True if the same write may succeed later. */

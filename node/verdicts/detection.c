@@ -53,7 +53,7 @@ static int validate(struct run *run, const struct gs_event_cursor *logged, bool 
         error = gs_violation_record_exists(run->past, &violating, &exists, &violating.compensates);
     }
     if (error == 0 && violating.findings.length > 0 && !gs_duplicate_precedes(logged, &violating, violation_set)) {
-        error = gs_violation_set_add(violation_set, &violating, logged->event);
+        gs_violation_set_add(violation_set, &violating, logged->event);
     }
     gs_buffer_close(&violating.findings);
     return error;
@@ -93,7 +93,7 @@ static int reopen(struct run *run, const struct gs_event_cursor *passed) {
     if (error == 0) {
         violating.clock = logged.event->clock;
         violating.position = logged.record->position;
-        error = gs_violation_set_add(violation_set, &violating, logged.event);
+        gs_violation_set_add(violation_set, &violating, logged.event);
     }
     gs_event_cursor_close(&logged);
     return error;
@@ -311,9 +311,6 @@ static void update_position(struct gs_detection *detection, const struct gs_verd
 int gs_detection_run(struct gs_detection *detection, const struct gs_past *past,
                      const struct gs_verdict_exchange *facts) {
     struct run *run = calloc(1, sizeof *run);
-    if (run == NULL) {
-        return GS_ENOMEM;
-    }
     run->detection = detection;
     run->past = past;
     run->now_ms = facts->now_ms;

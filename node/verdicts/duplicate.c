@@ -87,7 +87,9 @@ static int assess(const struct gs_past *past, const struct gs_event_change *chan
     int error = gs_rollback_plan_make(past, change->aggregate_type, change->aggregate_id, &goal, &plan, problem);
     error = error != 0 || plan.is_hidden ? error : gs_rollback_check_bounds(&plan, problem);
     error = error != 0 ? error : gs_past_read_schema(past, change->aggregate_type, NULL, &plan.arena, &schema, problem);
-    error = error != 0 || schema == NULL ? error : gs_rollback_compare_rules(schema, plan.before, plan.target, &broken);
+    if (error == 0 && schema != NULL) {
+        gs_rollback_compare_rules(schema, plan.before, plan.target, &broken);
+    }
     if (error == 0 && broken.count > 0) {
         error = gs_problem_set(problem, GS_EINVAL, NULL, "its cancellation would break a rule of the schema");
     }
@@ -165,7 +167,8 @@ static int cancel(const struct gs_event_cursor *cursor, struct unit unit, struct
                                      .aggregate_id = gs_slice_make("ok", strlen("ok"))};
         return 0;
     }
-    return gs_compensation_describe(command, write, &first, gs_slice_make(reason, strlen(reason)));
+    gs_compensation_describe(command, write, &first, gs_slice_make(reason, strlen(reason)));
+    return 0;
 }
 
 /* Returns 0 or a transient error. Sets `*ret_spent` to a change that was spent or must stay, if there is one. */

@@ -36,14 +36,6 @@ void gs_evaluator_clear(struct gs_evaluator *evaluator) {
     }
 }
 
-static int copy_name(struct gs_arena *arena, struct gs_slice name, struct gs_slice *ret_copy) {
-    const void *copy = gs_arena_copy(arena, name.bytes, name.length);
-    if (copy != NULL) {
-        *ret_copy = gs_slice_make(copy, name.length);
-    }
-    return copy != NULL ? 0 : GS_ENOMEM;
-}
-
 int gs_rules_at_change(const struct gs_past *past, const struct gs_event_change *change,
                        struct gs_cached_rules *cached) {
     const struct gs_past_point point = {
@@ -52,7 +44,9 @@ int gs_rules_at_change(const struct gs_past *past, const struct gs_event_change 
     struct gs_problem problem = {0};
     int error = gs_past_rebuild(past, gs_slice_make(GS_SCHEMA_TYPE, strlen(GS_SCHEMA_TYPE)), change->aggregate_type,
                                 &point, &schema, &problem);
-    error = error != 0 ? error : gs_rules_load(schema.aggregate, &cached->arena, &cached->rules, &cached->exists);
+    if (error == 0) {
+        gs_rules_load(schema.aggregate, &cached->arena, &cached->rules, &cached->exists);
+    }
     gs_past_state_close(&schema);
     return error;
 }
@@ -61,12 +55,14 @@ static int load_rules(const struct gs_evaluator *evaluator, const struct gs_even
                       struct gs_cached_rules *cached) {
     struct gs_problem problem = {0};
     int error = gs_rules_at_change(evaluator->past, change, cached);
-    if (error == 0 && cached->exists && cached->rules.check.length > 0 && evaluator->calls != NULL &&
-        evaluator->calls->compile(evaluator->scripts, cached->rules.check, &cached->rules.script, &problem) ==
-            GS_ENOMEM) {
-        error = GS_ENOMEM;
+    if (error == 0 && cached->exists && cached->rules.check.length > 0 && evaluator->calls != NULL) {
+        (void)evaluator->calls->compile(evaluator->scripts, cached->rules.check, &cached->rules.script, &problem);
     }
-    return error != 0 ? error : copy_name(&cached->arena, change->aggregate_type, &cached->type);
+    if (error == 0) {
+        const struct gs_slice type = change->aggregate_type;
+        cached->type = gs_slice_make(gs_arena_copy(&cached->arena, type.bytes, type.length), type.length);
+    }
+    return error;
 }
 
 /* The rules of the change's type as of its event; NULL if there were none. */
@@ -188,8 +184,8 @@ static void write_violations(struct gs_violations listed, size_t bytes_max, stru
     } while (json->length > bytes_max && listed.count > 0);
 }
 
-static int write_finding(const struct gs_event *event, uint32_t change, const struct gs_violations *violations,
-                         struct gs_buffer *out) {
+static void write_finding(const struct gs_event *event, uint32_t change, const struct gs_violations *violations,
+                          struct gs_buffer *out) {
     struct gs_buffer json = {0};
     struct gs_buffer summary = {0};
     write_violations(*violations, GS_EVENT_BYTES_MAX / 2 / event->change_count, &json); /* all are one event */
@@ -201,18 +197,16 @@ static int write_finding(const struct gs_event *event, uint32_t change, const st
     }
     gs_rule_finding_write(change, gs_slice_make(json.bytes, json.length), gs_slice_make(summary.bytes, summary.length),
                           out);
-    bool failed = json.failed != 0 || summary.failed != 0 || out->failed != 0;
     gs_buffer_close(&json);
     gs_buffer_close(&summary);
-    return failed ? GS_ENOMEM : 0;
 }
 
 /* Lists a change that cannot be validated like a violation, because it may be one. */
-static int write_skipped(const struct gs_event *event, uint32_t change, struct gs_buffer *out) {
+static void write_skipped(const struct gs_event *event, uint32_t change, struct gs_buffer *out) {
     struct gs_violation skipped = {.rule = "unvalidated",
                                    .detail = "may break a rule: the aggregate has too many writes since an event that "
                                              "is to be compensated"};
-    return write_finding(event, change, &(struct gs_violations){.items = &skipped, .count = 1}, out);
+    write_finding(event, change, &(struct gs_violations){.items = &skipped, .count = 1}, out);
 }
 
 void gs_rule_finding_write(uint32_t change, struct gs_slice violations, struct gs_slice summary,
@@ -244,8 +238,8 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
                                   .violation_set = evaluator->violation_set,
                                   .change = change,
                                   .earlier_position = evaluator->earlier_position};
-    int error = gs_schema_judge(&rules->schema, state, &adapted->delta, gs_past_gains_sum, &gains, &violations);
-    error = error != 0 ? error : gains.error;
+    gs_schema_judge(&rules->schema, state, &adapted->delta, gs_past_gains_sum, &gains, &violations);
+    int error = gains.error;
     evaluator->work += RULES_WORK + gains.events_read;
     if (error == 0 && rules->script != NULL) {
         error = run_check(evaluator, event, adapted, rules, state, &violations);
@@ -256,7 +250,7 @@ static int apply_rules(struct gs_evaluator *evaluator, const struct gs_event *ev
     }
     if (error == 0 && violations.count > 0) {
         violating->compensates = violating->compensates || rules->compensates;
-        error = write_finding(event, index, &violations, &violating->findings);
+        write_finding(event, index, &violations, &violating->findings);
     }
     gs_arena_close(&arena);
     return error;
@@ -339,7 +333,10 @@ int gs_evaluate(struct gs_evaluator *evaluator, const struct gs_event_cursor *va
         is_next && !gs_past_is_copy(evaluator->past, &validated->record->head.origin, event->seq);
     for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
         error = evaluate_change(evaluator, validated, i, was_validated, violating);
-        error = error == GS_ETOOBIG ? write_skipped(event, i, &violating->findings) : error;
+        if (error == GS_ETOOBIG) {
+            write_skipped(event, i, &violating->findings);
+            error = 0;
+        }
         error = error == GS_EGONE || error == GS_ENOTFOUND ? 0 : error;
     }
     return error;

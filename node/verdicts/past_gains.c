@@ -38,31 +38,26 @@ static bool is_compensated(const struct summing *summing, const struct gs_delta 
     return found;
 }
 
-static int add_event(struct summing *summing, const struct gs_event *event, const struct gs_delta *delta) {
+static void add_event(struct summing *summing, const struct gs_event *event, const struct gs_delta *delta) {
     struct gs_event_name violating;
     if (gs_violation_record_read(event, &violating) == GS_VIOLATION_COMPENSATED) {
-        int error = gs_arena_grow(&summing->arena, &summing->compensated, summing->count, &summing->capacity, 8,
-                                  sizeof violating);
-        if (error == 0) {
-            summing->compensated[summing->count++] = violating;
-        }
-        return error;
+        gs_arena_grow(&summing->arena, &summing->compensated, summing->count, &summing->capacity, 8, sizeof violating);
+        summing->compensated[summing->count++] = violating;
+        return;
     }
     if (!gs_delta_precedes(delta, &summing->gains->change->delta) || is_compensated(summing, delta) ||
         gs_is_admin_import(event->event_type)) {
-        return 0;
+        return;
     }
     for (uint32_t i = 0; i < delta->count; i++) {
         int64_t gain = 0;
-        if (same_path(&delta->changes[i].path, summing->path) &&
-            gs_claims_add(&summing->claims, 0, &delta->changes[i], &gain) != 0) {
-            return GS_ENOMEM;
+        if (same_path(&delta->changes[i].path, summing->path)) {
+            gs_claims_add(&summing->claims, 0, &delta->changes[i], &gain);
         }
         if (__builtin_add_overflow(summing->sum, gain, &summing->sum)) {
             summing->sum = INT64_MAX;
         }
     }
-    return 0;
 }
 
 int64_t gs_past_gains_sum(void *context, const struct gs_schema_field *rule, const struct gs_path *path) {
@@ -82,7 +77,9 @@ int64_t gs_past_gains_sum(void *context, const struct gs_schema_field *rule, con
         if (recent && entry->clock <= change->delta.clock) {
             gains->events_read++;
             error = gs_event_cursor_visit(&cursor, change->aggregate_type, change->aggregate_id, entry);
-            error = error != 0 ? error : add_event(&summing, cursor.event, &cursor.change->delta);
+            if (error == 0) {
+                add_event(&summing, cursor.event, &cursor.change->delta);
+            }
         }
         goes_on = goes_on || recent || entry->position > gains->earlier_position;
         if (gs_versions_ends_page(&versions)) {

@@ -149,9 +149,7 @@ static int list_deletions(const struct gs_window *window, const struct gs_window
         if (!event->is_expiry && !discards) {
             continue;
         }
-        if (gs_arena_grow(arena, &ids, count, &capacity, 4, sizeof *ids) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_arena_grow(arena, &ids, count, &capacity, 4, sizeof *ids);
         ids[count++] = (struct gs_rollback_event){event->delta.origin, event->delta.seq};
     }
     goal->events = ids;

@@ -1,8 +1,8 @@
-/* Decides whether the deletion of an expired aggregate must be canceled, because a region that had not received it has
- * postponed or canceled the expiry. repair.h writes the rollback, the *automatic restoration*.
+/* This code exists only for old data: it reads the unannounced deletions of releases 0.3 to 0.7, and runs when such
+ * a deletion has missed a write (node/core/state/expiry_apply.c).
  *
- * This applies only to a deletion without an announcement. It finishes the restorations that the stores of earlier
- * releases await (node/core/state/expiry_apply.c).
+ * It decides whether the deletion of the expired aggregate must be canceled, because a region that had not received
+ * it has postponed or canceled the expiry. repair.h writes the rollback, the *automatic restoration*.
  *
  * The decision waits until every region has acknowledged the postponement. Any region that took the aggregate for
  * expired and created it again has then delivered that write. Such a new aggregate stays, and nothing is restored.

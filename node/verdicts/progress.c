@@ -51,9 +51,6 @@ static int read_cursor(struct gs_reader *reader, struct gs_sweep *sweep) {
     gs_read_array_exact(reader, 4);
     gs_read_bin_exact(reader, origin.bytes, GS_ORIGIN_SIZE);
     struct gs_sweep_cursor *cursor = gs_sweep_obtain(sweep, &origin);
-    if (cursor == NULL) {
-        return GS_ENOMEM;
-    }
     cursor->seq = gs_read_uint(reader);
     cursor->floor = gs_read_uint(reader);
     int error = 0;
@@ -79,7 +76,7 @@ static int copy_own_findings(const struct gs_event_cursor *cursor, struct gs_sli
             gs_buffer_append(out, start, (size_t)(reader.at - start));
         }
     }
-    return reader.error != 0 ? GS_EFORMAT : out->failed;
+    return reader.error != 0 ? GS_EFORMAT : 0;
 }
 
 /* A violation is left out if its event is no longer stored, or if only other shards have to record it. */
@@ -110,7 +107,7 @@ static int read_violation(struct gs_reader *reader, struct gs_event_cursor *curs
         error = gs_violation_record_exists(cursor->past, &violating, &is_flagged, NULL);
     }
     if (error == 0 && !is_flagged && (findings.length == 0 || violating.findings.length > 0)) {
-        error = gs_violation_set_add(violation_set, &violating, cursor->event);
+        gs_violation_set_add(violation_set, &violating, cursor->event);
     }
     gs_buffer_close(&violating.findings);
     return error;

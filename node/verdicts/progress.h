@@ -15,7 +15,7 @@ void gs_validator_progress_write(const struct gs_sweep *sweep, const struct gs_v
                                  struct gs_buffer *out);
 /* Decodes the validator's saved progress into `sweep` and `violation_set`, which must be empty, and must be closed
  * after an error. The violating events are read from `past`. Errors: GS_EFORMAT (malformed, or from another version),
- * GS_ECORRUPT, GS_EIO, GS_ENOMEM. */
+ * GS_ECORRUPT, GS_EIO. */
 int gs_validator_progress_read(struct gs_slice bytes, const struct gs_past *past, struct gs_sweep *sweep,
                                struct gs_violation_set *violation_set);
 

@@ -20,9 +20,6 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
                         const struct gs_rollback_goal *goal, bool is_ruled_out, struct gs_command *command) {
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
-    if (write == NULL || change == NULL) {
-        return GS_ENOMEM;
-    }
     *write = (struct gs_write){.internal = true, .undivided = true, .change_count = 1, .changes = change};
     command->request.write.writes = write;
     command->request.write.count = 1;
@@ -47,7 +44,8 @@ static int fill_command(const struct gs_repairs *repairs, const struct gs_past *
         plan.uncertain = &failure;
         plan.confirmed_count = plan.uncertain_count = 1;
     }
-    return gs_compensation_describe(command, write, &plan, gs_slice_make(reason, strlen(reason))) == 0 ? 1 : GS_ENOMEM;
+    gs_compensation_describe(command, write, &plan, gs_slice_make(reason, strlen(reason)));
+    return 1;
 }
 
 /* A compensation, and any repair after it, leaves `once` names used. */
@@ -90,9 +88,8 @@ static int check_change(struct gs_repairs *repairs, const struct gs_event_cursor
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     repairs->is_restoration = !gs_slice_is(cursor->event->event_type, GS_ROLLBACK_EVENT_TYPE);
-    const int result = command == NULL           ? GS_ENOMEM
-                       : repairs->is_restoration ? check_deletion(repairs, cursor, change, facts, command)
-                                                 : check_rollback(repairs, cursor, change, command);
+    const int result = repairs->is_restoration ? check_deletion(repairs, cursor, change, facts, command)
+                                               : check_rollback(repairs, cursor, change, command);
     if (result > 0) {
         *ret_command = command;
     } else {

@@ -48,9 +48,7 @@ static int begin(struct gs_survivors *survivors, const struct gs_past *past, con
     window->id.bytes = gs_arena_copy(arena, window->id.bytes, window->id.length);
     survivors->of = (struct gs_event_change){.aggregate_type = window->type, .aggregate_id = window->id};
     struct gs_past_oldest oldest = {0};
-    const int error = window->type.bytes == NULL || window->id.bytes == NULL
-                          ? GS_ENOMEM
-                          : gs_past_oldest(past, window->type, window->id, &oldest);
+    const int error = gs_past_oldest(past, window->type, window->id, &oldest);
     /* A region that returns through a snapshot merges events that precede some of the snapshot's. */
     return error != 0 ? error : oldest.updated > change->delta.clock ? GS_EGONE : find_first(window, earlier_position);
 }
@@ -66,7 +64,7 @@ int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *pas
     struct gs_rollback_event *events =
         gs_arena_alloc(&survivors->arena, (episode != NULL ? episode->count : 0) * sizeof *events + 1);
     struct gs_rollback_goal goal = {.events = events};
-    const int error = events != NULL ? begin(survivors, past, change, earlier_position) : GS_ENOMEM;
+    const int error = begin(survivors, past, change, earlier_position);
     if (error != 0) {
         return error;
     }
@@ -112,9 +110,7 @@ static int add_next(struct gs_survivors *survivors, const struct gs_sweep *sweep
         gs_window_find(&survivors->window, &(struct gs_rollback_event){delta->origin, delta->seq});
     struct gs_delta *copy = gs_arena_alloc(&survivors->arena, sizeof *copy);
     gs_dot *seen = gs_arena_alloc(&survivors->arena, sweep->count * sizeof *seen);
-    if (copy == NULL || seen == NULL || gs_delta_keep(delta, &survivors->arena, copy, &(size_t){0}) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_delta_keep(delta, &survivors->arena, copy, &(size_t){0});
     for (uint32_t i = 0; i < sweep->count; i++) {
         const struct gs_sweep_cursor *other = &sweep->cursors[i];
         const uint64_t seq = gs_vector_seq(&writer->seen, &other->origin);
@@ -137,7 +133,10 @@ int gs_survivors_peek(struct gs_survivors *survivors, const struct gs_sweep *swe
         return *ret_state != NULL ? 0 : GS_ENOMEM;
     }
     const int error = add_next(survivors, sweep, event, delta);
-    return error != 0 ? error : gs_twin_last_delta(survivors->twin, delta);
+    if (error == 0) {
+        gs_twin_last_delta(survivors->twin, delta);
+    }
+    return error;
 }
 
 bool gs_survivors_pass(struct gs_survivors *survivors, const struct gs_sweep *sweep, bool is_excluded,

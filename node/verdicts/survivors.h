@@ -20,8 +20,7 @@ struct gs_survivors {
 };
 
 /* Builds the state before `change`. `episode` may be NULL. All records up to `earlier_position` are older than the
- * change. Errors: GS_ETOOBIG beyond the limits of a rollback, GS_EGONE, GS_ENOTFOUND, GS_ECORRUPT, GS_EIO, GS_ENOMEM.
- */
+ * change. Errors: GS_ETOOBIG beyond the limits of a rollback, GS_EGONE, GS_ENOTFOUND, GS_ECORRUPT, GS_EIO. */
 int gs_survivors_build(struct gs_survivors *survivors, const struct gs_past *past, const struct gs_event_change *change,
                        const struct gs_episode *episode, uint64_t earlier_position);
 /* Concurrent rollbacks can leave a wrong state until their repair (repair.h). Builds the state before `change` as the

@@ -37,10 +37,10 @@ struct gs_sweep_cursor *gs_sweep_find(const struct gs_sweep *sweep, const gs_ori
 
 struct gs_sweep_cursor *gs_sweep_obtain(struct gs_sweep *sweep, const gs_origin *origin) {
     struct gs_sweep_cursor *cursor = gs_sweep_find(sweep, origin);
-    if (cursor != NULL ||
-        gs_array_reserve((void **)&sweep->cursors, &sweep->capacity, sweep->count, sizeof *sweep->cursors) != 0) {
+    if (cursor != NULL) {
         return cursor;
     }
+    gs_array_reserve((void **)&sweep->cursors, &sweep->capacity, sweep->count, sizeof *sweep->cursors);
     uint32_t at = lower_bound(sweep, origin);
     memmove(&sweep->cursors[at + 1], &sweep->cursors[at], (sweep->count++ - at) * sizeof *sweep->cursors);
     sweep->cursors[at] = (struct gs_sweep_cursor){.origin = *origin};
@@ -52,23 +52,19 @@ static void forget_latest(struct gs_sweep_cursor *cursor) {
     cursor->latest = NULL;
 }
 
-int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command) {
+void gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command) {
     static const struct gs_verdict_origin unknown = {.is_complete = false};
     for (uint32_t i = 0; i < sweep->count; i++) {
         sweep->cursors[i].facts = &unknown;
     }
     for (uint32_t i = 0; i < command->result.origins.count; i++) {
         struct gs_sweep_cursor *cursor = gs_sweep_obtain(sweep, &command->result.origins.names[i].origin);
-        if (cursor == NULL) {
-            return GS_ENOMEM;
-        }
         cursor->facts = &command->request.origins.verdicts->origins[i];
         if (cursor->facts->is_complete && cursor->seq >= cursor->facts->seq) {
             forget_latest(cursor);
             gs_vector_close(&cursor->seen);
         }
     }
-    return 0;
 }
 
 void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq) {
@@ -167,7 +163,7 @@ void gs_sweep_pass(struct gs_sweep *sweep, const struct gs_event_cursor *next) {
     const struct gs_event *event = next->event;
     if (cursor->latest == NULL && event->change_count > 0) {
         cursor->latest = calloc(BUCKETS, sizeof *cursor->latest);
-        for (uint32_t i = 0; cursor->latest != NULL && i < BUCKETS; i++) {
+        for (uint32_t i = 0; i < BUCKETS; i++) {
             cursor->latest[i].rest = cursor->seq;
         }
     }

@@ -35,12 +35,12 @@ struct gs_sweep {
 };
 
 /* Both functions return the cursor of an origin. If there is none, gs_sweep_find returns NULL, while gs_sweep_obtain
- * adds one and returns NULL only when out of memory. */
+ * adds one. */
 struct gs_sweep_cursor *gs_sweep_find(const struct gs_sweep *sweep, const gs_origin *origin);
 struct gs_sweep_cursor *gs_sweep_obtain(struct gs_sweep *sweep, const gs_origin *origin);
 /* Begins a validation round by giving each origin's cursor its status from `command`, a completed GS_COMMAND_ORIGINS.
- * The command is borrowed until the next round. Returns 0 or GS_ENOMEM. */
-int gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command);
+ * The command is borrowed until the next round. */
+void gs_sweep_begin(struct gs_sweep *sweep, const struct gs_command *command);
 /* Moves a cursor past the events up to `seq` without reading them. */
 void gs_sweep_skip(struct gs_sweep_cursor *cursor, uint64_t seq);
 /* Finds the next event in timestamp order, which stays valid until gs_sweep_pass. `*ret_next` is NULL if there is

@@ -38,9 +38,8 @@ struct gs_validator {
 
 struct gs_validator *gs_validator_new(const struct gs_script_calls *calls) {
     struct gs_validator *validator = calloc(1, sizeof *validator);
-    if (validator == NULL || (calls != NULL && calls->open(NULL, &validator->detection.scripts) != 0)) {
-        free(validator);
-        return NULL;
+    if (calls != NULL) {
+        (void)calls->open(NULL, &validator->detection.scripts);
     }
     validator->detection.calls = calls;
     return validator;
@@ -82,7 +81,7 @@ static void offer_progress(struct gs_validator *validator) {
         return;
     }
     gs_validator_progress_write(&validator->detection.sweep, &validator->detection.violation_set, &exchange->progress);
-    if (exchange->progress.failed != 0 || exchange->progress.length > PROGRESS_BYTES_MAX) {
+    if (exchange->progress.length > PROGRESS_BYTES_MAX) {
         gs_buffer_close(&exchange->progress);
         return;
     }
@@ -97,12 +96,10 @@ struct gs_command *gs_validator_begin(struct gs_validator *validator) {
     validator->round++;
     validator->has_written = validator->has_settled = validator->repairs.is_behind = false;
     validator->facts = gs_command_new(GS_COMMAND_ORIGINS);
-    if (validator->facts != NULL) {
-        validator->exchange.instance = validator->instance;
-        validator->exchange.checked = &validator->repairs.checked;
-        validator->facts->request.origins.verdicts = &validator->exchange;
-        offer_progress(validator);
-    }
+    validator->exchange.instance = validator->instance;
+    validator->exchange.checked = &validator->repairs.checked;
+    validator->facts->request.origins.verdicts = &validator->exchange;
+    offer_progress(validator);
     return validator->facts;
 }
 
@@ -131,7 +128,9 @@ static int restore(struct gs_validator *validator, const struct gs_past *past) {
                     ? 0
                     : gs_validator_progress_read(gs_slice_make(saved->bytes, saved->length), past, &detection->sweep,
                                                  &detection->violation_set);
-    error = error != 0 ? error : gs_sweep_begin(&detection->sweep, validator->facts);
+    if (error == 0) {
+        gs_sweep_begin(&detection->sweep, validator->facts);
+    }
     if (error != 0 || is_ahead(&detection->sweep)) {
         gs_detection_reset(detection);
     }
@@ -161,7 +160,9 @@ static bool has_passed_all(const struct gs_detection *detection) {
 static int detect(struct gs_validator *validator, const struct gs_past *past) {
     struct gs_detection *detection = &validator->detection;
     int error = validator->instance != validator->exchange.instance ? restore(validator, past) : 0;
-    error = error != 0 ? error : gs_sweep_begin(&detection->sweep, validator->facts);
+    if (error == 0) {
+        gs_sweep_begin(&detection->sweep, validator->facts);
+    }
     if (error == 0 && !validator->exchange.has_schemas) {
         skip_acknowledged(&detection->sweep);
     } else if (error == 0) {

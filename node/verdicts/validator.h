@@ -22,8 +22,7 @@
 struct gs_validator;
 struct gs_script_calls;
 
-/* Creates a validator, or returns NULL when out of memory. `calls` runs the Lua checks and is borrowed. If it is NULL,
- * the checks are skipped. */
+/* Creates a validator. `calls` runs the Lua checks and is borrowed. If it is NULL, the checks are skipped. */
 struct gs_validator *gs_validator_new(const struct gs_script_calls *calls);
 /* Lowers the limit on pending compensations (violation_set.h), for a test. All regions need the same limit. */
 void gs_validator_limit_compensations(struct gs_validator *validator, uint32_t limit);
@@ -32,7 +31,7 @@ void gs_validator_limit_patience(struct gs_validator *validator, uint64_t patien
 /* Frees the validator, which may be NULL. The core must not still be processing a command of this validator. */
 void gs_validator_free(struct gs_validator *validator);
 
-/* Begins a validation round, and returns the first command to send to the core. Returns NULL when out of memory. */
+/* Begins a validation round, and returns the first command to send to the core. */
 struct gs_command *gs_validator_begin(struct gs_validator *validator);
 /* True if the next gs_validator_step reads the log. */
 bool gs_validator_needs_log(const struct gs_validator *validator);

@@ -63,9 +63,8 @@ int gs_violation_record_exists(const struct gs_past *past, const struct gs_viola
     while (error == 0 && version == 0 && gs_rule_finding_read(&reader, &finding)) {
         name.length = 0;
         write_name(violating, finding.change, &name);
-        error = name.failed != 0 ? GS_ENOMEM
-                                 : past->reader->methods->version(past->reader, violation_type(),
-                                                                  gs_slice_make(name.bytes, name.length), &version);
+        error = past->reader->methods->version(past->reader, violation_type(), gs_slice_make(name.bytes, name.length),
+                                               &version);
     }
     if (error == 0 && version > 0 && ret_is_compensation != NULL) {
         error = read_outcome(past, gs_slice_make(name.bytes, name.length), ret_is_compensation);
@@ -117,8 +116,7 @@ static bool make_change(const struct ruling *ruling, const struct gs_rule_findin
     struct gs_problem problem;
     write_name(ruling->violating, finding->change, &id);
     write_document(ruling, finding, &json);
-    bool parsed = json.failed == 0 && id.failed == 0 &&
-                  gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX, &value, &problem) == 0;
+    bool parsed = gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX, &value, &problem) == 0;
     const void *name = parsed ? gs_arena_copy(arena, id.bytes, id.length) : NULL;
     const void *document = parsed ? gs_arena_copy(arena, value.bytes, value.length) : NULL;
     *ret_change = (struct gs_write_change){.aggregate_type = violation_type(),
@@ -166,7 +164,7 @@ struct gs_command *gs_violation_record_command(const struct gs_past *past, const
     struct gs_rule_finding finding;
     struct gs_reader reader;
     uint32_t count = 0;
-    bool made = write != NULL && changes != NULL;
+    bool made = true;
     gs_reader_init(&reader, violating->findings.bytes, violating->findings.length);
     while (made && gs_rule_finding_read(&reader, &finding)) {
         made = finding.change < event->change_count && count < event->change_count &&

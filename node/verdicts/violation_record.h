@@ -20,8 +20,8 @@ int gs_violation_record_exists(const struct gs_past *past, const struct gs_viola
 
 /* Returns a command that creates the violation records for `event`. The command borrows nothing. `reason`, which may be
  * NULL, explains why the event was not reverted. `*ret_write` is the command's only write, and `*ret_changes` is its
- * array of changes, with spare space for `event->change_count` more. Returns NULL when out of memory, or if
- * `violating->findings` do not match the event. */
+ * array of changes, with spare space for `event->change_count` more. Returns NULL when `violating->findings` do not
+ * match the event. */
 struct gs_command *gs_violation_record_command(const struct gs_past *past, const struct gs_violating_event *violating,
                                                const struct gs_event *event, bool compensated, const char *reason,
                                                struct gs_write **ret_write, struct gs_write_change **ret_changes);

@@ -46,31 +46,15 @@ static struct gs_episode *obtain_episode(struct gs_violation_set *violation_set,
         return episode;
     }
     episode = calloc(1, sizeof *episode + name.length);
-    if (episode == NULL) {
-        return NULL;
-    }
     memcpy(episode->name, name.bytes, name.length);
     episode->entry.key = gs_slice_make(episode->name, name.length);
-    if (gs_table_insert(&violation_set->episodes, &episode->entry) != 0) {
-        free(episode);
-        return NULL;
-    }
+    gs_table_insert(&violation_set->episodes, &episode->entry);
     return episode;
 }
 
-/* Allocates all that `join` needs, so that a violation is in all of its episodes or in none. */
-static int reserve_episodes(struct gs_violation_set *violation_set, const struct gs_event *event) {
-    for (uint32_t i = 0; i < event->change_count; i++) {
-        struct gs_episode *episode = obtain_episode(violation_set, &event->changes[i]);
-        if (episode == NULL || gs_array_reserve((void **)&episode->members, &episode->capacity, episode->count,
-                                                sizeof(struct gs_violating_event *)) != 0) {
-            return GS_ENOMEM;
-        }
-    }
-    return 0;
-}
-
 static void join(struct gs_episode *episode, struct gs_violating_event *violating) {
+    gs_array_reserve((void **)&episode->members, &episode->capacity, episode->count,
+                     sizeof(struct gs_violating_event *));
     episode->members[episode->count++] = violating;
     violating->episodes++;
 }
@@ -83,27 +67,18 @@ static bool is_pending(const struct gs_violating_event *violating) {
     return violating->compensates && violating->state == GS_VIOLATION_OPEN;
 }
 
-int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
-                         const struct gs_event *event) {
+void gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
+                          const struct gs_event *event) {
     if (is_pending(found) && violation_set->pending >= limit_of(violation_set)) {
         found->compensates = false;
         found->is_excess = true;
     }
-    if (gs_array_reserve((void **)&violation_set->items, &violation_set->capacity, violation_set->count,
-                         sizeof(struct gs_violating_event *)) != 0 ||
-        (found->compensates && reserve_episodes(violation_set, event) != 0)) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&violation_set->items, &violation_set->capacity, violation_set->count,
+                     sizeof(struct gs_violating_event *));
     struct gs_violating_event *violating = malloc(sizeof *violating);
-    if (violating == NULL) {
-        return GS_ENOMEM;
-    }
     *violating = *found;
     violating->entry.key = gs_slice_make(&violating->event, sizeof violating->event);
-    if (gs_table_insert(&violation_set->by_event, &violating->entry) != 0) {
-        free(violating);
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&violation_set->by_event, &violating->entry);
     found->findings = (struct gs_buffer){0};
     violation_set->items[violation_set->count++] = violating;
     violation_set->bytes += violating->findings.length;
@@ -112,7 +87,6 @@ int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_viola
         join(obtain_episode(violation_set, &event->changes[i]), violating);
     }
     violation_set->resolutions += violating->episodes > 0 && violating->state != GS_VIOLATION_OPEN;
-    return 0;
 }
 
 struct gs_violating_event *gs_violation_set_find(const struct gs_violation_set *violation_set, const gs_origin *origin,

@@ -68,10 +68,10 @@ struct gs_violation_set {
 };
 
 /* Adds a copy of `found`, which describes the violating `event`, to the set. If the set is at its limit of pending
- * compensations, the violation is changed to an excess one. On success, the set takes ownership of `found->findings`.
- * Returns 0 or GS_ENOMEM. */
-int gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
-                         const struct gs_event *event);
+ * compensations, the violation is changed to an excess one. On success, the set takes ownership of
+ * `found->findings`. */
+void gs_violation_set_add(struct gs_violation_set *violation_set, struct gs_violating_event *found,
+                          const struct gs_event *event);
 struct gs_violating_event *gs_violation_set_find(const struct gs_violation_set *violation_set, const gs_origin *origin,
                                                  uint64_t seq);
 bool gs_violation_set_is_full(const struct gs_violation_set *violation_set);

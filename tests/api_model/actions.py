@@ -1,4 +1,4 @@
-"""The steps `call`, `fire` and `timers` (docs/actions.md, docs/timers.md).
+"""The steps `call`, `fire` and `timers` (docs/actions.md, docs/reference/timers.md).
 
 One action serves all scenarios. It returns the states that it read, and then applies the operations in its arguments,
 so the model predicts a call like an event. A call can also set or cancel a timer that is never due. In the step

@@ -1,4 +1,4 @@
-"""Requests that separated regions have each applied (docs/api-reference.md, "Duplicates")."""
+"""Requests that separated regions have each applied (docs/reference/api-reference.md, "Duplicates")."""
 from typing import Iterable
 
 import rules

@@ -1,5 +1,5 @@
 """Turns the operations of one event on one aggregate into records: the Writer of tests/model/model.py, with schemas,
-documents, `once` names, seasons, guards and expiry added (crdt/SEMANTICS.md, docs/api-reference.md, docs/rules.md)."""
+documents, `once` names, seasons, guards and expiry added (crdt/SEMANTICS.md, api-reference.md, rules.md)."""
 import collections
 from typing import Any, Iterable, Optional
 
@@ -7,7 +7,7 @@ import guards
 import logs
 from outcomes import Skip, text
 from schemas import Schema
-from state import EXPIRY, EXPIRY_PATH, GRANT, NAMED, SEASON, STRIKE, Entry, Interval, Path, State
+from state import CONVERTED, EXPIRY, EXPIRY_PATH, GRANT, NAMED, SEASON, STRIKE, Entry, Interval, Path, State
 from model import (BOUNDED, COUNTER, EMPTY, FLAG_DW, FLAG_EW, HYPERLOGLOG, LEADERBOARD, LIST, LOG, MAP, MAX, MIN,
                    MVREGISTER, REGISTER, SET, SET_RW, TYPES, UNSET, Refused, Writer)
 from values import is_int, pointer, to_pointer, whole
@@ -91,6 +91,8 @@ class Editor(Writer):
     def run_one(self, op: dict[str, Any]) -> None:
         if op["op"] not in ("require", "expire"):
             op = self.settle_null_maps(op)
+        if op["op"] == "increment":
+            self.convert(self.schema.stored(pointer(op["path"])))
         op = self.restricted(op) if self.name else op
         if op["op"] == "expire":
             if not self.view.exists:
@@ -261,8 +263,26 @@ class Editor(Writer):
 
     # Counters
 
+    def convertible(self, state: State, path: Path) -> Optional[int]:
+        """The whole number of a register in the place of a declared counter."""
+        declared = (self.schema.field(path) or {}).get("type")
+        if self.current or declared != "counter" or state.shown(path) != REGISTER:
+            return None
+        return number if is_int(number := whole(state.value(path))) else None
+
+    def convert(self, path: Path) -> None:
+        if (number := self.convertible(self.view, path)) is not None:
+            self.unset(path)
+            self.count(COUNTER, path, None, number)
+
     def count(self, kind: int, path: Path, member: Optional[str], by: int, *_: Any) -> None:
         """Regions apply events in causal order and amounts are small, so frames and overflow need no model."""
+        if kind == COUNTER and not self.view.types(path) and (number := self.convertible(self.start, path)):
+            earlier = {record.name for record in self.view.conversions if record.path == path}
+            self.add_named(COUNTER, path, number, f"{CONVERTED}{len(earlier)}")
+            by -= number
+            if not by:
+                return
         self.record(kind, path, by).member = member
         self.commit()
 

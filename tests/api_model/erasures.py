@@ -1,4 +1,4 @@
-"""The steps `erase` and `export`, and what the routes of an erased aggregate return (docs/personal-data.md)."""
+"""The steps `erase` and `export`, and what the routes of an erased aggregate return (personal-data.md)."""
 from outcomes import Skip, expect
 from past import history
 from session import Session, Step, actor_of, expect_refusal, expect_status

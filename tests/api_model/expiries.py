@@ -1,4 +1,4 @@
-"""An expiry only hides the aggregate until every acting member has acknowledged it (docs/expiry.md).
+"""An expiry only hides the aggregate until every acting member has acknowledged it (docs/reference/expiry.md).
 `World.expire` always records a deletion, and `reconcile` withdraws it when the regions meet."""
 from typing import Any
 

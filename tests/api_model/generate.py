@@ -144,7 +144,7 @@ class Draws:
         return self.step("events", region, mode=mode, events=events, **options)
 
     def call(self, key: str, region: str, **options: Any) -> Step:
-        if options.get("via") == "socket+subscribe":  # a live query does not wait for a call (docs/live.md)
+        if options.get("via") == "socket+subscribe":  # a live query does not wait for a call (docs/guides/live.md)
             options["via"] = "socket"
         if not options.get("keyed") and self.rng.random() < 0.3:
             options["once"] = f"daily-{self.rng.randint(1, 3)}"

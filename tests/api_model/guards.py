@@ -1,4 +1,4 @@
-"""Whether a `require` operation holds (docs/api-reference.md, "Conditions")."""
+"""Whether a `require` operation holds (docs/reference/api-reference.md, "Conditions")."""
 from typing import Any
 
 from outcomes import Skip, text

@@ -1,7 +1,7 @@
 """The edits of the random histories in test_rollback_law.py.
 
 An edit is drawn for the document that its writer read. It becomes operations, or a change of a document for a PUT. The
-twin gets the same edit against its own document, as docs/rollback.md describes.
+twin gets the same edit against its own document, as docs/reference/rollback.md describes.
 """
 import copy
 import random

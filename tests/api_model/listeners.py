@@ -1,4 +1,4 @@
-"""The steps of WebSocket listeners (docs/live.md): `listen`, `disconnect`, and `hear`, which resumes and catches up."""
+"""The steps of WebSocket listeners (live.md): `listen`, `disconnect`, and `hear`, which resumes and catches up."""
 import json
 import select
 import time

@@ -1,5 +1,6 @@
-"""Borrowed and claimed homes (docs/homes.md). A request that borrows leaves each home where it was, whatever its
-result. So does a server's claim, except that the homes of its successful events stay in its region."""
+"""Borrowed and claimed homes (docs/guides/homes.md). A request that borrows leaves each home where it was, whatever its
+result. So does a server's claim, except that the homes of its successful events stay in its region.
+An event that names a `home` sends it there."""
 from typing import Container, Iterable
 
 from outcomes import expect
@@ -10,14 +11,14 @@ class Loans:
     """Notes the homes before a request. Adds the header `Home` to `headers` if the step asks for it."""
 
     def __init__(self, session: Session, step: Step, keys: Iterable[str], headers: dict[str, str]) -> None:
-        self.session, self.region = session, step["in"]
+        self.session, self.region, self.named = session, step["in"], step.get("home")
         if step.get("borrows") or step.get("claims"):
             headers["Home"] = "borrow" if step.get("borrows") else "claim"
         self.claims = headers.get("Home") == "claim" and "player" not in step
         world = session.world
         # A step's player may own the aggregate. The home of an aggregate that ends is released.
         lent = [key for key in keys if world.is_linked and world.schema(key).has_homes and self.lasts(key)
-                and (step.get("borrows") or self.claims
+                and (step.get("borrows") or self.claims or self.named
                      or world.schema(key).home_follows_player and "player" not in step)]
         self.homes = {key: self.settled_home(key) for key in lent}
 
@@ -40,7 +41,9 @@ class Loans:
     def check(self, written: Container[str]) -> None:
         """`written` has the aggregates of the request's successful events."""
         for key, home in self.homes.items():
-            if self.lasts(key) and self.claims and key in written:
+            if self.lasts(key) and self.named and key in written:
+                expect("home: after an event that names it", self.settled_home(key), self.named, key)
+            elif self.lasts(key) and self.claims and key in written:
                 expect("home: after a claim", self.settled_home(key), self.region, key)
             elif self.lasts(key):
                 expect("home: after a loan", self.settled_home(key), home, key)

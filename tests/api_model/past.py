@@ -124,6 +124,16 @@ def timer_changes(session: Session, step: Step) -> dict[tuple[str, str], Optiona
     return {(key, name): target.get(name) for name in {*now, *target} if now.get(name) != target.get(name)}
 
 
+def confirm_preview(session: Session, step: Step, path: str, body: Any) -> str:
+    """Returns the tag of a preview, which must stay valid while nobody writes. Another tag must be rejected."""
+    headers = {"Wait": "10000"}
+    preview = session.regions.call(step["in"], "POST", path + "?dryRun=true", body, headers)
+    expect_status("the preview of a rollback", preview, 200)
+    outdated = session.regions.call(step["in"], "POST", path, body, {**headers, "If-Match": f'"{"f" * 32}"'})
+    expect_status("a rollback after an outdated preview", outdated, 412)
+    return str(preview.headers["preview-tag"])
+
+
 def rollback(session: Session, step: Step) -> None:
     key, region = step["on"], step["in"]
     body, editor = plan(session, step)
@@ -145,6 +155,8 @@ def rollback(session: Session, step: Step) -> None:
     if step.get("keyed"):
         headers["Idempotency-Key"] = f"key-{session.serial}-{step['n']}"
     transient = TRANSIENT | ({"insufficient_rights"} - editor.refusals)
+    if step["n"] % 2 == 0 and not editor.refusals and not changes_nothing and not editor.start.expiry:
+        headers["If-Match"] = confirm_preview(session, step, path, body)
     loans = Loans(session, step, [key], headers)
     answer = session.regions.call(region, "POST", path, body, headers, actor=actor_of(step),
                                   transient=lambda answer: code_of(answer) in transient)

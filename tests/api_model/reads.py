@@ -1,5 +1,5 @@
 """The steps that read the present state: `read`, `read_all`, `list` and `query`."""
-from typing import Any
+from typing import Any, Optional
 from urllib.parse import quote
 
 from outcomes import Skip, expect, text
@@ -67,6 +67,9 @@ def compare_listing(session: Session, what: str, step: Step, query: str, keys: l
     for item in items:
         session.compare(what, session.key_of(item), region, item)
     expect(f"{what}: aggregates", [session.key_of(item) for item in items], keys)
+    if not query:
+        expect(f"{what}: ids", session.get(region, path + "ids=true").json["ids"],
+               [item["aggregateId"] for item in items])
     expect(f"{what}: count", session.get(region, path + "count=true").json, {"count": len(keys)})
 
 
@@ -77,6 +80,38 @@ def present(session: Session, step: Step) -> dict[str, Any]:
 
 def list_type(session: Session, step: Step) -> None:
     compare_listing(session, "list", step, "", list(present(session, step)))
+    compare_moments(session, step)
+
+
+def list_at(session: Session, step: Step, moment: str) -> Optional[list[dict[str, Any]]]:
+    """Returns None if the region no longer has the moment."""
+    path = f"/state/{session.name(step['type'])}?moment={moment}&limit={step.get('limit', 100)}"
+    items: list[dict[str, Any]] = []
+    cursor: Optional[str] = ""
+    while cursor is not None:
+        answer = session.get(step["in"], f"{path}{cursor and '&cursor=' + cursor}")
+        expect_status("list at a moment", answer, 200, 410)
+        if answer.status == 410:
+            return None
+        items, cursor = items + answer.json["items"], answer.json["next"]
+    return sorted(items, key=lambda item: item["aggregateId"])
+
+
+def compare_moments(session: Session, step: Step) -> None:
+    """A new moment has the present states, and the previous one still has those of its time."""
+    region, schema = step["in"], session.world.schemas[step["type"]]
+    moment = session.get(region, "/state?moment=now").json["moment"]
+    items = list_at(session, step, moment) or []
+    for item in items:
+        session.compare("list at a moment", session.key_of(item), region, item)
+    expect("list at a moment: aggregates", [session.key_of(item) for item in items], list(present(session, step)))
+    earlier, then, expected = session.moments.get((region, step["type"]), ("", None, []))
+    session.moments[region, step["type"]] = moment, schema, items
+    if then is schema and not schema.ttl and (found := list_at(session, step, earlier)) is not None:
+        def lasting(listed: list[dict[str, Any]]) -> list[Any]:
+            return [[item["aggregateId"], item["version"], item["state"]] for item in listed
+                    if "expiresAt" not in item and not session.world.is_erased(session.key_of(item), region)]
+        expect("list at an earlier moment", lasting(found), lasting(expected))
 
 
 def rank(value: Any) -> int:

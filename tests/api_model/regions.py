@@ -29,7 +29,7 @@ SETTINGS = {"GS_L1_BYTES": str(CACHE_BYTES), "GS_ACK_INTERVAL": "100", "GS_QUEUE
 CLOSE_SOON = {"GS_CLOSE_AFTER": "200"}  # a new incarnation inherits homes and rights when the old one is closed
 REQUEST_SECONDS, IDLE_SECONDS = 60, 3
 PEER_WAIT_SECONDS = 1.5  # the default of GS_START_WAIT
-# Refusals of which docs/errors.md says that nothing was applied and that the request is to be repeated.
+# Refusals of which docs/reference/errors.md says that nothing was applied and that the request is to be repeated.
 TRANSIENT = {"overloaded", "index_not_ready", "starting", "not_caught_up", "region_too_old", "home_unreachable",
              "request_timeout"}
 

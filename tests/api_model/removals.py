@@ -1,4 +1,4 @@
-"""The removal of a player from a volatile aggregate wins against concurrent changes (docs/api-reference.md)."""
+"""The removal of a player from a volatile aggregate wins against concurrent changes (api-reference.md)."""
 from typing import Any, Iterator
 
 from schemas import Schema

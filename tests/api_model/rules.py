@@ -1,4 +1,4 @@
-"""Which rules of a schema a change breaks (docs/rules.md). A change that makes nothing worse passes."""
+"""Which rules of a schema a change breaks (docs/guides/rules.md). A change that makes nothing worse passes."""
 import json
 from typing import Any, Iterator, Optional
 

@@ -148,10 +148,16 @@ class Scenario:
         if step["do"] == "lapse":
             self.attempt(lambda: None, NEAR_SECONDS)
 
+    def regroup(self, all_act: bool = True) -> None:
+        try:
+            self.world.regroup(self.regions.groups, all_act)
+        except Undetermined as reason:
+            self.undetermined = str(reason) if self.is_running else self.undetermined
+
     def after_fault(self, step: Step, stopped: Optional[str]) -> None:
         """`stopped` is the region that was stopped before the step."""
         if step["do"] in ("separate", "stop"):
-            self.world.regroup(self.regions.groups, not self.regions.drained and not self.regions.is_suspended)
+            self.regroup(not self.regions.drained and not self.regions.is_suspended)
         elif step["do"] == "evict":
             self.maybe_evicted = {place for place in self.existing(self.regions.running())
                                   if not self.world.schema(place[1]).ttl}
@@ -159,7 +165,7 @@ class Scenario:
             if self.is_running and self.world.is_overdue():
                 self.undetermined = EXPIRED_DURING_STEP
             separated, groups = self.world.since_separation(), self.world.groups
-            self.world.regroup(self.regions.groups)
+            self.regroup()
             if self.is_running:
                 expiries.reconcile(self.world, separated)
             self.restarted |= self.existing([stopped] if stopped else [])

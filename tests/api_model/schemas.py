@@ -1,4 +1,4 @@
-"""A type's schema (docs/rules.md): what it says about a path, and the names under which fields are shown."""
+"""A type's schema (docs/guides/rules.md): what it says about a path, and the names under which fields are shown."""
 from typing import Any, Optional
 
 from outcomes import Skip

@@ -70,6 +70,7 @@ class Session:
     def __init__(self, regions: Regions) -> None:
         self.regions, self.world, self.serial = regions, World(regions.origins), next(regions.serials)
         self.features: dict[str, set[str]] = collections.defaultdict(set)  # that took effect, by aggregate
+        self.moments: dict[tuple[str, str], tuple[str, Any, list[Any]]] = {}  # reads.py: by region and type
         self.versions: dict[int, Version] = {}  # this and the next two: by the number of the step
         self.sent: dict[int, Sent] = {}
         self.written: dict[int, list[Event]] = collections.defaultdict(list)

@@ -1,4 +1,4 @@
-"""Sends a request over a WebSocket, in one packet with a close frame or with live queries (docs/live.md)."""
+"""Sends a request over a WebSocket, in one packet with a close frame or with live queries (docs/guides/live.md)."""
 import time
 from typing import Any, Sequence
 

@@ -11,6 +11,7 @@ Path = tuple[str, ...]
 # path); a member is struck from an ended season.
 SEASON, GRANT, RELEASE, EXPIRY, NAMED, STRIKE = 201, 202, 203, 204, 205, 206
 EXPIRY_PATH = ("gs.expiresAt",)
+CONVERTED = "^"  # begins the name under which a counter has the number of a register; no generated name does
 
 
 @dataclass
@@ -62,6 +63,10 @@ def counted(records: list[Entry], seasons: dict[Path, int]) -> list[Entry]:
                    if not any(record.dot in taken for record in rivals)]
 
 
+def is_conversion(record: Entry) -> bool:
+    return bool(record.name and record.name[0].startswith(CONVERTED))
+
+
 class State(View):
     def __init__(self, records: Iterable[Entry]) -> None:
         self.records = list(records)
@@ -79,6 +84,10 @@ class State(View):
         """Of all regions and the pool together. The docs do not say how they are distributed."""
         return sum(record.value for record in self.counted
                    if record.kind in (BOUNDED, GRANT) and record.path == path and record.dot not in self.voided)
+
+    @property
+    def conversions(self) -> list[Entry]:
+        return [record for record in self.of_kind(COUNTER) if is_conversion(record)]
 
     def current_name(self, path: Path, name: str) -> tuple[str, int]:
         releases = [record.name[1] for record in self.of_kind(RELEASE) if (record.path, record.name[0]) == (path, name)]
@@ -152,7 +161,7 @@ class State(View):
         """All that a counter has ever gained. Each use of a name counts once."""
         amounts: dict[Any, int] = {}
         for record in self.records:
-            if record.path == path and record.kind in (COUNTER, BOUNDED, GRANT):
+            if record.path == path and record.kind in (COUNTER, BOUNDED, GRANT) and not is_conversion(record):
                 amounts[record.name or record.dot] = max(record.value, amounts.get(record.name or record.dot, 0))
         return sum(amounts.values())
 

@@ -11,6 +11,7 @@ EXEMPT = {
     "GET /analytics/storage": "estimates for the whole node",
     "GET /analytics/state": "estimates for the whole node",
     "GET /state/{type}/{id}/stability": "describes the node's cleanup, which no client can predict",
+    "GET /subjects/{subject}/ban": "only administrators write bans; test_bans.py covers them",
     "op takeover": "only nodes write it",
     "op draw": "only nodes write it",
     **dict.fromkeys(("op append restoredAt", "op append ids", "op append time", "op delete ids", "op insert ids",

@@ -1,4 +1,4 @@
-"""What happens when separated regions meet again: merged states, verdicts and compensation (docs/rules.md)."""
+"""What happens when separated regions meet again: merged states, verdicts and compensation (docs/guides/rules.md)."""
 from dataclasses import dataclass
 
 import audits

@@ -1,4 +1,4 @@
-"""The steps of a named subscription (docs/subscriptions.md): `subscribe`, `take`, `take_all`, `abandon` and `park`."""
+"""The steps of a named subscription (subscriptions.md): `subscribe`, `take`, `take_all`, `abandon` and `park`."""
 import json
 import time
 from typing import Any

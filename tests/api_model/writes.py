@@ -20,6 +20,7 @@ from world import Event, type_of
 from values import pointer, to_pointer
 
 SEPARATED_WAIT_MS, LINKED_WAIT_MS = 50, 10_000
+OMITTED_ABOVE_BYTES = 64 * 1024
 
 
 class Write:
@@ -58,7 +59,10 @@ class Write:
         self.unreachable_rights = self.read_unreachable_rights()
 
     def timed(self, op: dict[str, Any]) -> dict[str, Any]:
-        """A script gives an expiry time relative to the step (`inMs`). The model needs it as an interval (`when`)."""
+        """A script gives an expiry time relative to the step (`inMs`). The model needs it as an interval (`when`).
+        A script gives a long text by its length (`textBytes`)."""
+        if "textBytes" in op:
+            return {"op": op["op"], "path": op["path"], "value": "x" * op["textBytes"]}
         if op["op"] != "expire":
             return op
         if "inMs" in op:
@@ -105,7 +109,8 @@ class Write:
 
         def event_body(index: int) -> dict[str, Any]:
             changes = [{**address(key), "ops": sendable(ops)} for key, ops in self.events[index].items()]
-            return {"eventType": self.event_type(index), **name(index),
+            home = {"home": self.step["home"]} if "home" in self.step else {}
+            return {"eventType": self.event_type(index), **name(index), **home,
                     **(changes[0] if len(changes) == 1 else {"changes": changes})}
 
         def name(index: int) -> dict[str, str]:
@@ -294,7 +299,18 @@ class Write:
         for index, prediction in enumerate(predictions):
             self.accept(index, prediction, body["events"][index] if self.mode == "atomic" else body)
         if self.route in ("patch", "put", "create") and not self.drops_rights and is_readable:
+            is_omitted = self.omits_state()
+            expect("answer: stateOmitted", body.get("stateOmitted", False), is_omitted)
+            if is_omitted:
+                expect("answer: members of an omitted state", sorted({"state", "conflicts", "rights"} & set(body)), [])
+                body = self.session.fetch(self.keys[0], self.region) or {}
             self.compare("answer", self.keys[0], body if "state" in body else None)
+
+    def omits_state(self) -> bool:
+        """No scenario has a state whose size is close to the limit."""
+        names = {op["op"] for op in self.step["ops"]} - {"require"} if self.route == "patch" else set()
+        return bool(names) and names <= {"score", "append"} and len(
+            text(self.world.state(self.keys[0], self.region).document)) > OMITTED_ABOVE_BYTES
 
     def compare(self, what: str, key: str, item: Optional[dict[str, Any]]) -> None:
         audits.after_write(self.world, key, self.session.written.get(self.step["n"], []), self.before[key], item)
@@ -422,7 +438,7 @@ class Write:
 
 
 def is_final(answer: Answer) -> bool:
-    """Whether the node records this rejection of a marked retry (docs/api-reference.md)."""
+    """Whether the node records this rejection of a marked retry (docs/reference/api-reference.md)."""
     unsettled = ("version_conflict", "not_caught_up", "causal_token_lost", "region_retired", "cross_shard")
     return (answer.status in (400, 404, 409, 410, 412, 422) and code_of(answer) not in unsettled
             and "failover" not in answer.json)

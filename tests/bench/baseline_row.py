@@ -3,21 +3,25 @@ from __future__ import annotations
 
 import contextlib
 import json
+import math
 import os
 import subprocess
+import sys
 import tempfile
 from pathlib import Path
 from typing import Callable
 
 from benchmark_meters import Meter
-from benchmark_sides import POSTGRES_SETTINGS, Side
+from benchmark_sides import POSTGRES_SETTINGS, NodeSide, Side, wait_quiet
 from benchmark_table import Turn, divide, median, milliseconds
 from realistic_games import Game, Stage
 from realistic_rows import CLIENTS, markdown
 from support import realistic
 from support.postgres import Postgres
 
-SECONDS = 30
+CLIENT_COUNTS = (8, 16, 32, 64)
+TRIAL_SECONDS, FIXED_RATE_SECONDS, SECONDS = 3, 10, 20
+FIRST_CHECKPOINT_SECONDS = 32  # A node stores a state that has changed only once within 30 s.
 # The rows that a purchase changes are narrow, have room for heap-only updates, and have integer keys.
 SCHEMA = f"""
 CREATE TABLE profiles (player int PRIMARY KEY, profile jsonb NOT NULL);
@@ -62,14 +66,16 @@ class FunctionSide(Side):
             raise RuntimeError(f"{count} purchases cost {spent} gold")
         return int(count)
 
-    def play(self, clients: int, seconds: int) -> Turn:
+    def play(self, clients: int, seconds: int, *options: str) -> Turn:
+        """With --rate, pgbench times each call from when it was due."""
         before = self.stored_writes()
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "script").write_text(f"\\set player random(1, {self.players})\n"
                                               f"\\set item random(1, {realistic.ITEMS})\n"
                                               "SELECT * FROM purchase(gen_random_uuid(), :player, :item)\n")
             subprocess.run([os.path.join(self.server.bin, "pgbench"), "--no-vacuum", "--protocol=prepared", "--log",
-                            "--file=script", f"--client={clients}", f"--time={seconds}", self.server.url("bench")],
+                            "--file=script", f"--client={clients}", f"--time={seconds}", *options,
+                            self.server.url("bench")],
                            cwd=folder, check=True, stdout=subprocess.DEVNULL)
             times_us = sorted(int(line.split()[2]) for log in Path(folder).glob("pgbench_log.*")
                               for line in log.read_text().splitlines())
@@ -77,7 +83,13 @@ class FunctionSide(Side):
         return {"writes": writes, "perSecond": writes / seconds, "p99Ms": times_us[len(times_us) * 99 // 100] / 1000}
 
 
+def fastest(play: Callable[[int, float], Turn], counts: list[int]) -> int:
+    """The number of clients with which a side reaches its highest rate."""
+    return max(counts, key=lambda clients: float(play(clients, TRIAL_SECONDS)["perSecond"]))
+
+
 def measure(side: Side, play: Callable[[], Turn], settle: Callable[[], None]) -> list[float]:
+    """The rate, and the CPU time, stored bytes and logged bytes of a purchase."""
     side.flush()
     stored, logged, meter = side.history_bytes(), side.wal_bytes(), Meter(side.pids)
     meter.start()
@@ -85,24 +97,52 @@ def measure(side: Side, play: Callable[[], Turn], settle: Callable[[], None]) ->
     settle()
     meter.stop()
     logged = side.wal_bytes() - logged
-    return [turn["perSecond"], median([turn], "p99Ms"),
+    return [turn["perSecond"],
             *(divide(total, turn["writes"]) for total in (meter.used["cpu"], side.history_bytes() - stored, logged))]
 
 
+def measure_node(game: Game, counts: list[int], rate: int, settle: Callable[[], None]) -> tuple[int, list[float]]:
+    """The best number of clients, and the figures of `measure` followed by the p99 at `rate`."""
+    def play(clients: int, seconds: float, *more: object) -> Turn:
+        return game.play("--clients", clients, "--seconds", seconds * game.stage.options.scale, *more)
+
+    best = fastest(play, counts)
+    p99 = median([play(max(counts), FIXED_RATE_SECONDS, "--rate", rate, "--poisson")], "p99Ms")
+    wait_quiet([game.side], 5 * game.stage.options.scale)
+    return best, [*measure(game.side, lambda: play(best, SECONDS), settle), p99]
+
+
 def baseline(stage: Stage) -> str:
-    players, clients, seconds = stage.scaled(CLIENTS), stage.scaled(64), max(1, int(SECONDS * stage.options.scale))
-    ours, theirs = stage.node(postgres=True), FunctionSide(stage.stack, players)
-    game = Game(stage, ours, players, minimal=True, action=True)
-    stage.settle(ours)
-    best = max({max(2, clients // divisor) for divisor in (1, 2, 4, 8)},
-               key=lambda count: theirs.play(count, max(1, seconds // 6))["perSecond"])
-    plain = measure(theirs, lambda: theirs.play(best, seconds), lambda: None)
-    node = measure(ours, lambda: game.play("--clients", clients, "--seconds", SECONDS * stage.options.scale),
-                   lambda: stage.settle(ours))
+    options, players = stage.options, stage.scaled(CLIENTS)
+    counts = sorted({stage.scaled(count) for count in CLIENT_COUNTS})
+    game = Game(stage, stage.node(postgres=True), players, minimal=True, action=True)
+    # Each side stops after its turns, so that its deferred work does not slow the next one.
+    with contextlib.ExitStack() as other_stack:
+        others = [Game(stage, NodeSide(other_stack, program, postgres=True), players, minimal=True, action=True)
+                  for program in [options.compare] if program]
+        with contextlib.ExitStack() as stack:
+            theirs = FunctionSide(stack, players)
+            stage.sleep(FIRST_CHECKPOINT_SECONDS)
+            wait_quiet([each.side for each in (game, *others)], 120 * options.scale, 3)
+
+            def call(clients: int, seconds: float, *more: str) -> Turn:
+                return theirs.play(clients, max(1, int(seconds * options.scale)), *more)
+
+            plain_best = fastest(call, counts)
+            plain = measure(theirs, lambda: call(plain_best, SECONDS), lambda: None)
+            rate = math.ceil(plain[0] / 2)
+            plain.append(call(max(counts), FIXED_RATE_SECONDS, f"--rate={rate}")["p99Ms"])
+        compared = [measure_node(other, counts, rate, lambda: None) for other in others]
+    best, node = measure_node(game, counts, rate, lambda: stage.settle(game.side))
+    for clients, (highest, *_, p99) in compared:
+        print(f"--compare: {highest:,.0f} purchases per second with {clients} clients; p99 {milliseconds(p99)}. "
+              f"The ratio of the rates is {divide(node[0], highest):.2f}.", file=sys.stderr)
     formats: dict[str, Callable[[float], str]] = {
-        "purchases per second": "{:,.0f}".format, "p99 latency": milliseconds, "CPU time": "{:,.0f} µs".format,
-        "bytes that stay on disk": "{:,.0f}".format, "bytes of write-ahead log": "{:,.0f}".format}
+        "purchases per second": "{:,.0f}".format, "CPU time": "{:,.0f} µs".format,
+        "bytes that stay on disk": "{:,.0f}".format, "bytes of write-ahead log": "{:,.0f}".format,
+        f"p99 latency at {rate:,} per second": milliseconds}
     return (markdown(["a purchase in one region", "Global State", "a stored function in plain PostgreSQL", "ratio"],
                      *([title, show(a), show(b), f"{divide(a, b):.2f}"]
                        for (title, show), a, b in zip(formats.items(), node, plain)))
-            + f"\nThe node had {clients} clients, and the function was fastest with {best}.\n")
+            + f"\nBoth were tried with {', '.join(map(str, counts))} clients. The node was fastest with {best}, and "
+              f"the function with {plain_best}.\n")

@@ -1,6 +1,6 @@
 """Measures Global State, Redis and PostgreSQL with one load generator, in turns, and prints a Markdown table.
 
-A row that has a block in docs/performance.md or docs/capacity.md writes it as soon as it ends, and updates the sizing
+A row that has a block in performance.md or capacity.md writes it as soon as it ends, and updates the sizing
 table and README.md. The small rows share one block, which only a run of all of them writes.
 The report of each turn goes to stderr. The exit status is 1 if a row, a request or a client failed.
 The servers store their data under TMPDIR, which must be on the disk that you want to measure."""
@@ -239,6 +239,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--patience", type=float, default=10,
                         help="seconds after which a missing response counts as a failure (10)")
     parser.add_argument("--program", help="measures this globalstate program, instead of building one")
+    parser.add_argument("--compare", metavar="PROGRAM",
+                        help="the row baseline also measures this program, and prints its figures to stderr")
     parser.add_argument("--load", help="uses this load generator, instead of building one")
     pages = parser.add_mutually_exclusive_group()
     pages.add_argument("--page", help="writes the table only to this file, even for a selection of rows")
@@ -253,7 +255,7 @@ def parse_options() -> argparse.Namespace:
         parser.error("--scale must be above 0 and at most 1, and --soak-minutes above 0 and at most 240")
     if options.rounds < 1 or options.seconds < 0.01 or options.patience < 0.01:
         parser.error("--rounds must be at least 1, and --seconds and --patience at least 0.01")
-    for name in ("program", "load"):
+    for name in ("program", "load", *(["compare"] if options.compare else [])):
         if not os.access(getattr(options, name) or "", os.X_OK):
             parser.error(f"--{name} must name an executable file")
         setattr(options, name, os.path.abspath(getattr(options, name)))

@@ -35,12 +35,16 @@ def count_websockets(node: Node) -> int:
     return accepted - (int(node.metric("gs_http_connections")) - 1)
 
 
+def connect(driver: Driver, node: Node) -> None:
+    region = {"url": f"http://127.0.0.1:{node.http_port}", "stream": f"ws://127.0.0.1:{node.http_port}/stream"}
+    driver.start("open", regions=[region], token=token(), timeoutMs=30000, webSocket=True).ok()
+
+
 def measure(node: Node, program: str, options: argparse.Namespace) -> bool:
     """Prints the figures of one library. Returns whether it reached the target over one connection."""
     driver, rates, costs = Driver(program), [], []
     try:
-        region = {"url": f"http://127.0.0.1:{node.http_port}", "stream": f"ws://127.0.0.1:{node.http_port}/stream"}
-        driver.start("open", regions=[region], token=token(), timeoutMs=30000, webSocket=True).ok()
+        connect(driver, node)
         for _ in range(1 + options.rounds):
             begun, used = time.monotonic(), cpu_seconds(driver.process.pid)
             driver.start("load", type="player", aggregates=AGGREGATES, count=options.writes,

@@ -9,7 +9,7 @@
 #include <sys/resource.h>
 
 enum { CLIENTS_MAX = 100000, PLAYERS_MAX = 1000000000, BATCH_MAX = 1000, SECONDS_MAX = 14400, FILL_BATCH = 250 };
-enum { ITEMS_MAX = 10000 };
+enum { ITEMS_MAX = 10000, POISSON_MAX = 100000000 };
 
 static const char usage[] =
     "usage: load PROTOCOL PORT [OPTION]...\n"
@@ -23,6 +23,7 @@ static const char usage[] =
     "  --requests N     sends N requests, regardless of --seconds\n"
     "  --rate N         sends N requests per second in total, and times each request from when it was due;\n"
     "                   without this option, a client sends a request whenever it receives a response\n"
+    "  --poisson        the requests of --rate arrive at random times, as those of pgbench do, instead of evenly\n"
     "  --periods N      also reports the p99 of the successes in each of N equal parts of --seconds\n"
     "  --fill           creates each player once, instead of a measurement (http, redis)\n"
     "  --player FILE    --fill sends this body with PUT (http), or these fields and values, one per line (redis)\n"
@@ -114,6 +115,7 @@ static bool set_flag(struct load_options *options, const char *name) {
                  : strcmp(name, "--minimal") == 0  ? &options->minimal
                  : strcmp(name, "--transfer") == 0 ? &options->transfer
                  : strcmp(name, "--zipf") == 0     ? &options->zipf
+                 : strcmp(name, "--poisson") == 0  ? &options->poisson
                                                    : NULL;
     if (flag != NULL) {
         *flag = true;
@@ -190,6 +192,9 @@ static void parse_options(struct load_options *options, int argc, char **argv) {
                   "--transfer");
     require_usage(options->depth == 1 || options->transfer || protocol == &load_websocket, "--depth");
     require_usage(options->periods == 0 || (options->requests == 0 && !options->fill), "--periods");
+    require_usage(!options->poisson ||
+                      (options->rate > 0 && options->rate * options->seconds <= POISSON_MAX && options->requests == 0),
+                  "--poisson");
     require_usage(!options->listen || protocol == &load_websocket, "--listen");
     require_usage(options->batch == 0 || protocol == &load_http, "--batch");
     require_usage(!options->keyed || protocol != &load_redis, "--keyed");

@@ -30,7 +30,7 @@ struct load_options {
     uint32_t clients, depth, players, write_percent, batch, pid, items, periods;
     uint64_t requests;
     double rate, seconds, patience_s;
-    bool fill, keyed, listen, wait, hold, minimal, action, transfer, zipf;
+    bool fill, keyed, listen, wait, hold, minimal, action, transfer, zipf, poisson;
 };
 
 struct load_request {

@@ -32,6 +32,7 @@ struct run {
     int epoll;
     uint64_t random, serial;
     uint64_t request_limit;
+    double *arrivals;   /* with --poisson: when each request is due, in mean intervals from the start */
     uint64_t in_flight; /* of the clients that are still connected */
     uint32_t connecting, open, unnotified;
     bool measuring;
@@ -174,7 +175,17 @@ static struct load_request draw_request(struct run *run, const struct load_clien
 
 /* At a fixed rate, request N belongs to client N % clients, and its time does not depend on any response. */
 static int64_t due_ns_of(const struct run *run, uint64_t number) {
-    return run->begun_ns + (int64_t)((double)number * SECOND_NS / run->options->rate);
+    const double intervals = run->arrivals != NULL ? run->arrivals[number] : (double)number;
+    return run->begun_ns + (int64_t)(intervals * SECOND_NS / run->options->rate);
+}
+
+static void draw_arrivals(struct run *run) {
+    const size_t count = (size_t)(run->options->rate * run->options->seconds);
+    run->arrivals = calloc(count + 1, sizeof *run->arrivals);
+    load_require(run->arrivals != NULL, "memory");
+    for (size_t i = 1; run->arrivals != NULL && i < count; i++) {
+        run->arrivals[i] = run->arrivals[i - 1] - log(draw_fraction(run));
+    }
 }
 
 /* Fills the client's free slots with the requests that are due. */
@@ -460,6 +471,9 @@ void load_run(const struct load_options *options, struct load_result *result) {
     run.clients = calloc(options->clients, sizeof *run.clients);
     load_require(run.clients != NULL && run.epoll >= 0, "start");
     load_require(getrandom(&run.random, sizeof run.random, 0) == sizeof run.random, "getrandom");
+    if (options->poisson) {
+        draw_arrivals(&run);
+    }
     int64_t resident_before = resident_bytes(options->pid);
     connect_clients(&run);
     result->idle_bytes = resident_bytes(options->pid) - resident_before;
@@ -476,5 +490,6 @@ void load_run(const struct load_options *options, struct load_result *result) {
         load_require(puts("finished") >= 0 && fflush(stdout) == 0 && getchar() != EOF, "--hold");
     }
     count_and_free_clients(&run);
+    free(run.arrivals);
     close(run.epoll);
 }

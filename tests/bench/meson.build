@@ -18,6 +18,7 @@ test('sizing', python3, args: [files('sizing.py'), '--check'], suite: 'tidy')
 if get_option('b_sanitize') == 'none'
   test('benchmark', python3, args: [files('test_benchmark.py'), globalstate_exe, bench_load], suite: 'integration', timeout: 300)
   test('benchmark_realistic', python3, args: [files('test_realistic.py'), globalstate_exe, bench_load], suite: 'integration', timeout: 400)
+  test('benchmark_width', python3, args: [files('test_width.py'), globalstate_exe], suite: 'integration', timeout: 300)
   # Only `tests/run.sh --all` includes this suite.
   test('rehearsal', python3, args: [files('test_rehearsal.py'), globalstate_exe], suite: 'rehearsal', timeout: 600)
 endif

@@ -51,7 +51,7 @@ def parse_options() -> argparse.Namespace:
     add("--aftermath", type=float, default=10, help="seconds of load after each procedure (default: %(default)s)")
     add("--patience", type=float, default=3600, help="the limit of each wait, in seconds (default: %(default)s)")
     add("--set", type=setting, action="append", default=[], metavar="NAME=VALUE", help="a setting of all nodes")
-    add("--page", type=Path, help="receives the complete table (default: docs/capacity.md, at full size without --set)")
+    add("--page", type=Path, help="receives the complete table (default: capacity.md, at full size without --set)")
     options = parser.parse_args()
     facts = read_facts(options.folder) if options.folder else {}
     if facts and "stages" not in facts:

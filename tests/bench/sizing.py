@@ -2,9 +2,9 @@
 """Estimates shards, machines, memory, disk and bandwidth from the measured figures in the manual.
 
 usage: sizing.py [--players N,N,...] [ASSUMPTION]...     prints the table for your game
-       sizing.py --write | --check                       updates or verifies the table in docs/capacity.md
+       sizing.py --write | --check                       updates or verifies the table in docs/operations/capacity.md
 
-README.md explains the arithmetic. The figures come from the tables of docs/capacity.md and docs/performance.md.
+README.md explains the arithmetic. The figures come from the tables of capacity.md and performance.md.
 """
 import argparse
 import dataclasses
@@ -14,7 +14,7 @@ import re
 import sys
 
 DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
-CAPACITY, PERFORMANCE = DOCS / "capacity.md", DOCS / "performance.md"
+CAPACITY, PERFORMANCE = DOCS / "operations/capacity.md", DOCS / "reference/performance.md"
 PLAYERS = (10_000, 250_000, 1_000_000, 10_000_000)
 SHARDS_MAX = REGIONS_MAX = 64
 # A shard is planned with at most the players and the connections that the benchmarks cover.
@@ -165,7 +165,7 @@ def main() -> None:
         except MissingFigure as missing:
             sys.exit(f"{missing}; run tests/bench/run.sh")
     elif current_page() != CAPACITY.read_text(encoding="utf-8"):
-        sys.exit("the sizing table in docs/capacity.md is out of date; run tests/bench/sizing.py --write")
+        sys.exit("the sizing table in docs/operations/capacity.md is out of date; run tests/bench/sizing.py --write")
 
 
 if __name__ == "__main__":

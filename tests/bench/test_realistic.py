@@ -1,7 +1,7 @@
 """The realistic rows of the benchmark at a tiny scale, their meters, and the sizing. No test limits a time.
 
 usage: test_realistic.py GLOBALSTATE LOAD [TEST]..."""
-import contextlib, io, os, pathlib, shutil, subprocess, sys, tempfile, types, unittest
+import contextlib, io, os, pathlib, re, shutil, subprocess, sys, tempfile, types, unittest
 from unittest import mock
 
 import benchmark
@@ -78,11 +78,17 @@ class Realistic(unittest.TestCase):
         self.page.write_text(text + "".join(line for row in rows for line in markers(row) if line not in text))
         done = subprocess.run([sys.executable, benchmark.__file__, "--program", PROGRAM, "--load", LOAD, "--rows",
                                "realistic,soak,soak-postgres,population", "--scale", "0.001", "--soak-minutes", "0.01",
-                               "--seconds", "0.1", "--rounds", "1", "--patience", "120", "--page", self.page],
+                               "--seconds", "0.1", "--rounds", "1", "--patience", "120", "--page", self.page,
+                               "--compare", PROGRAM],
                               capture_output=True, text=True)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual("".join(split_page(self.page, row)[1] + "\n" for row in rows), done.stdout)
         self.assertIn("| one region, 10 sessions, ", headline(self.page))
+        highest, fixed = (int(re.search(pattern, split_page(self.page, "baseline")[1])[1].replace(",", ""))
+                          for pattern in (r"purchases per second \| \S+ \| (\S+)", r"p99 latency at (\S+)"))
+        self.assertEqual(fixed, (highest + 1) // 2)
+        self.assertEqual(done.stderr.count(f" --rate {fixed} --poisson: "), 2)
+        self.assertRegex(done.stderr, r"--compare: .* The ratio of the rates is \d")
         self.assertIn("| shards | ", sizing.current_page())
 
     def test_a_failed_row_keeps_its_block_and_the_next_row_updates_the_pages(self):
@@ -126,6 +132,12 @@ class Realistic(unittest.TestCase):
                      "10,000 sessions, 30 minutes | 2,047 | 10,001 | 21.5 ms; 64.5 ms",
                      "| purchases per second | 8,000 | 4,000 |\n", "with three regions had 3 error responses."):
             self.assertIn(text, headline(self.page))
+
+    def test_the_latency_of_the_stored_function_includes_the_wait_for_a_client(self):
+        side = FunctionSide(self.enterContext(contextlib.ExitStack()), 2)
+        side.server.query("ALTER FUNCTION purchase RENAME TO fast; CREATE FUNCTION purchase(uuid, int, int) RETURNS "
+                          "void LANGUAGE sql AS 'SELECT fast($1, $2, $3); SELECT pg_sleep(0.05)'", "bench")
+        self.assertGreater(side.play(1, 2, "--rate=1000")["p99Ms"], 200)
 
     def test_the_stored_function_checks_the_balance_and_counts_a_retry_once(self):
         side = FunctionSide(self.enterContext(contextlib.ExitStack()), 2)

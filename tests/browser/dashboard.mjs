@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { MARKUP, axe, browser, confirm, eventually, fail, go, heading, leave, look, reasonsOf, request, see, settings, submit, tell, visit, withSlowNode } from "./harness.mjs";
 import { actions } from "./actions.mjs";
+import { confirmed } from "./confirmed.mjs";
 import { lost } from "./lost.mjs";
+import { playerPage } from "./player_page.mjs";
 import { players } from "./players.mjs";
 import { presentation } from "./presentation.mjs";
 import { raid } from "./raid.mjs";
@@ -48,7 +50,7 @@ async function home(page) {
   await panel.getByLabel("New home").focus();
   await page.keyboard.press("Tab");
   await page.keyboard.press("Enter");
-  await dialog.getByText("Ownership moves from us-east to ap-south").waitFor();
+  await dialog.getByText("Ownership moves to ap-south").waitFor();
   await page.screenshot({ path: `${shots}/home.png` });
   assert.equal(await decides(), "us-east"); // not before it is said
   const sent = page.waitForRequest((each) => each.method() === "POST" && each.url().endsWith("/home"));
@@ -371,6 +373,6 @@ async function run(...groups) {
 
 await run(support, players, presentation, operator);
 await tell("end writes"); // The other groups need no writes in the background.
-await run(raid, theft, large, longList, byTheStream, actions, inTrouble, lost, standby);
+await run(raid, theft, large, longList, byTheStream, actions, inTrouble, lost, playerPage, confirmed, standby);
 await browser.close();
 process.exit(0);

@@ -1,5 +1,5 @@
 // What all browser scenarios share. test_dashboard.py passes the settings as JSON, and acts on the words that `tell`
-// writes: "cut" disconnects ap-south, "heal" reconnects it, "forked", "ahead" and "suspended" start a faulty cluster,
+// writes: "isolate" disconnects ap-south, "cut" also writes on both sides, "heal" reconnects it, "forked", "ahead" and "suspended" start a faulty cluster,
 // "over" stops it. "standby" starts a region with a standby, "hand over" stops its active process, and "no standby" stops the region.
 // "deploy" deploys a revision with the action `ring`.
 import assert from "node:assert/strict";

@@ -1,6 +1,6 @@
 // A suspension has lost four writes. An operator previews, repeats, confirms and dismisses them, at 1280 by 720 pixels.
 import assert from "node:assert/strict";
-import { MARKUP, confirm, eventually, leave, look, reasonsOf, request, see, settings, tell, visit } from "./harness.mjs";
+import { MARKUP, confirm, eventually, leave, look, reasonsOf, request, see, settings, submit, tell, visit } from "./harness.mjs";
 
 const { token, shots } = settings;
 
@@ -30,7 +30,26 @@ export async function lost() {
   assert.deepEqual([await stateOf("ada"), await stateOf("bob")], [{ gold: 15, title: "Duke" }, { gold: 107 }]);
   await page.screenshot({ path: `${shots}/lost-result.png` });
 
-  await cards.filter({ hasText: "is unconfirmed" }).getByRole("button", { name: "Repeat …" }).click();
+  // Ada can afford the purchase only after the dialog has displayed its rejection.
+  const pay = (by) => request("PATCH", "/state/hero/ada", { ops: [{ op: "increment", path: "/gold", by }] }, there);
+  await cards.filter({ hasText: "is rejected" }).getByRole("button", { name: "Repeat …" }).click();
+  await see(dialog, "Rejected (1)");
+  await pay(100);
+  await confirm(page, "Repeat");
+  assert.equal((await stateOf("ada")).gold, 115);
+
+  const promotion = cards.filter({ hasText: "promoted" }).getByRole("button", { name: "Repeat …" });
+  await promotion.click();
+  await see(dialog, "hero/ada/title");
+  await request("PUT", "/schema/hero", { writes: "home", fields: { "/title": { type: "register", maxLength: 4 } } }, there);
+  await submit(page, "Confirm and repeat");
+  for (const text of ["the facts have changed", "Rejected (1)"]) await see(dialog, text);
+  await page.screenshot({ path: `${shots}/lost-outdated.png` });
+  await dialog.getByRole("button", { name: "Cancel" }).click();
+  await request("PUT", "/schema/hero", { writes: "home" }, there);
+  await pay(-100);
+
+  await promotion.click();
   await see(dialog, "hero/ada/title");
   await confirm(page, "Confirm and repeat", "Ada has asked for it");
   await eventually(() => cards.count(), 1);

@@ -161,7 +161,7 @@ async function erasedPlayer(page, { victim }) {
   await go(page, `/players/${owner}`);
   await eventually(() => rows(page, "Events").locator("td:nth-child(3)").allTextContents(), ["state.put"]);
   await loaded(page);
-  assert.deepEqual([await rows(page, "Rejected calls").count(), await page.locator("main .warn").count()], [0, 0]);
+  assert.deepEqual([await rows(page, "Rejected calls").count(), await page.locator("[data-key=notes] .warn").allTextContents()], [0, []]);
   assert.doesNotMatch(await page.getByRole("main").textContent(), /bot7/);
 }
 
@@ -190,7 +190,7 @@ async function historyToItsBeginning(page) {
 async function fewerParts() {
   const page = await visit(`${node}/#token=${agent}`);
   await search(page, VICTIM);
-  await see(page, "This requires a token with the scope audit:read and without aggregate patterns.");
+  await see(page, "rejected calls (audit:read without aggregate patterns)");
   await loaded(page);
   assert.equal(await page.locator("main tbody tr").count(), 0);
   await leave(page);

@@ -1,6 +1,7 @@
 """What there is to see on the dashboard: a game that goes on, large things, and regions in trouble."""
 from __future__ import annotations
 
+import functools
 import gzip
 import itertools
 import json
@@ -11,13 +12,34 @@ from typing import Any
 
 from support.cluster import REGIONS, Cluster, Node, token, wait_for
 from support.forwarder import Network
+from support.postgres import Postgres
 from support.timed_node import TimedNode
 
 TRACE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "data", "battles.jsonl.gz")
+RPG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "examples", "rpg", "backend")
 EU, US, AP = REGIONS
 PLACES = {"eu-west": "53.3,-6.3 Dublin", "us-east": "39.0,-77.5 Virginia", "ap-south": "19.1,72.9 Mumbai"}
 SECONDS = 120
 AT_ONCE = 1000
+
+
+@functools.cache
+def postgres() -> Postgres:
+    """The server of all scenes. It ends with this process."""
+    return Postgres(max_connections=300)
+
+
+class PostgresNode(Node):
+    """A node with its own database in that server."""
+
+    def __init__(self, cluster: Cluster, region: str) -> None:
+        super().__init__(cluster, region)
+        self.database = "region_" + os.urandom(6).hex()
+        self.extra["DATABASE_URL"] = postgres().create(self.database)
+
+
+class TimedPostgresNode(TimedNode, PostgresNode):
+    pass
 
 
 def event(name: str, kind: str, *ops: dict[str, Any]) -> dict[str, Any]:
@@ -103,10 +125,12 @@ def alone(cluster: Cluster, by: int) -> None:
 
 def forked(program: str) -> Cluster:
     """eu-west's disk was put back: us-east has 11 gold of one history, ap-south 101 of the other."""
-    cluster = Cluster(program, start=False, GS_ACK_INTERVAL="200")
+    cluster = Cluster(program, start=False, node_type=PostgresNode, GS_ACK_INTERVAL="200")
     data, copy = os.path.join(cluster[EU].directory, "data"), os.path.join(cluster.directory, "copy")
     alone(cluster, 1)
     shutil.copytree(data, copy)
+    database = cluster[EU].database
+    postgres().query(f"CREATE DATABASE {database}_copy TEMPLATE {database}")
     for region, by in ((US, 10), (AP, 100)):
         alone(cluster, by)
         cluster[EU].start(wait=False)
@@ -118,6 +142,7 @@ def forked(program: str) -> Cluster:
             cluster[US].stop()
             shutil.rmtree(data)
             shutil.copytree(copy, data)
+            cluster[EU].extra["DATABASE_URL"] += "_copy"
             cluster[EU].reboot()
     cluster[US].start()
     return cluster
@@ -127,7 +152,7 @@ def suspended(program: str) -> Cluster:
     """A suspension of ap-south has lost two rewards, a title that has changed since, and a purchase that Ada can no
     longer afford."""
     network = Network()
-    cluster = Cluster(program, network=network, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000")
+    cluster = Cluster(program, network=network, node_type=PostgresNode, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000")
     lost, heir = cluster[AP], cluster[US]
 
     def title(text: str) -> dict[str, Any]:
@@ -153,9 +178,40 @@ def suspended(program: str) -> Cluster:
     return cluster
 
 
+def rpg(program: str) -> Cluster:
+    """The RPG, and the starter's schema as the type `novice`. A suspension of ap-south has lost a server's 100 gold for
+    Bob Stone (max). Ada (bot7) plays on."""
+    network = Network()
+    cluster = Cluster(program, network=network, node_type=PostgresNode, GS_ACK_INTERVAL="200", GS_CLOSE_AFTER="1000")
+    lost, heir, starter = cluster[AP], cluster[US], os.path.join(cluster.directory, "starter")
+    cluster.wait_linked()
+    for words in (["init", starter], ["schema", "apply", RPG, "--url", f"http://127.0.0.1:{lost.http_port}",
+                                      "--token-file", cluster.token_file]):
+        done = cluster.run(*words)
+        assert done.returncode == 0, done
+    with open(os.path.join(starter, "hero.json"), encoding="utf-8") as file:
+        send(lost, "PUT", "/schema/novice", json.load(file), 200)
+
+    def sign_up(sub: str, name: str) -> str:
+        return str(wait_for(f"{name} has a hero", lambda: lost.call(
+            "POST", "/actions/sign_up", {"name": name}, bearer=token(sub, "player")).json.get("result"),
+            SECONDS)["hero"])
+
+    sign_up("bot7", "Ada")
+    bob = sign_up("max", "Bob Stone")
+    post(lost, [event("hero/" + bob, "prize.due", gain(1))], "game-7")
+    cluster.wait_converged(SECONDS)
+    network.isolate(AP)
+    post(lost, [event("hero/" + bob, "prize.paid", gain(100))], "game-7")
+    wait_for("the suspension", lambda: heir.call("POST", f"/peers/{AP}/suspend?stopped=true").status == 200, SECONDS)
+    network.heal()
+    wait_for("the list", lambda: heir.call("GET", "/forks?allRegions=true").json["imports"]["refused"], SECONDS)
+    return cluster
+
+
 def ahead(program: str) -> Cluster:
     """us-east holds back 5 gold, which eu-west wrote by a clock that was half an hour ahead."""
-    cluster = Cluster(program, regions=(EU, US), node_type=TimedNode, GS_ACK_INTERVAL="200")
+    cluster = Cluster(program, regions=(EU, US), node_type=TimedPostgresNode, GS_ACK_INTERVAL="200")
     post(cluster[EU], [event("player/ada", "quest.done", gain(1))])
     cluster.wait_converged(SECONDS)
     cluster[US].stop()

@@ -1,6 +1,6 @@
 """Makes the README's picture of the dashboard: three regions on this machine replay the recorded battles.
 
-usage: screenshot.py BUILD [OUT.png]     (default: docs/dashboard.png)"""
+usage: screenshot.py BUILD [OUT.png]     (default: docs/operations/dashboard.png)"""
 from __future__ import annotations
 
 import os
@@ -16,7 +16,7 @@ from support.cluster import Cluster, token
 BYTES_MAX = 150_000
 
 
-def main(build: str, out: str = os.path.join(HERE, "..", "..", "docs", "dashboard.png")) -> int:
+def main(build: str, out: str = os.path.join(HERE, "..", "..", "docs/operations/dashboard.png")) -> int:
     folder = os.path.join(os.path.abspath(build), "tests", "browser", "tools")
     npm.install(HERE, folder, "screenshot.mjs")
     with Cluster(os.path.join(build, "node/cli/globalstate"), start=False) as cluster:

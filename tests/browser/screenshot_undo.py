@@ -1,6 +1,6 @@
 """Makes the manual's picture of a rollback's preview, by running the scenario theft.mjs on one region.
 
-usage: screenshot_undo.py BUILD [OUT.png]     (default: docs/undo.png)"""
+usage: screenshot_undo.py BUILD [OUT.png]     (default: docs/operations/undo.png)"""
 import json
 import shutil
 import subprocess
@@ -13,7 +13,7 @@ from support.cluster import Cluster, token
 HERE = Path(__file__).resolve().parent
 
 
-def main(build: str, out: str = str(HERE.parents[1] / "docs" / "undo.png")) -> None:
+def main(build: str, out: str = str(HERE.parents[1] / "docs/operations/undo.png")) -> None:
     folder = Path(build).resolve() / "tests" / "browser" / "tools"
     npm.install(str(HERE), str(folder), *(path.name for path in HERE.glob("*.mjs")))
     with Cluster(f"{build}/node/cli/globalstate", regions=["eu-west"]) as cluster:

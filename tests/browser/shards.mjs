@@ -34,7 +34,7 @@ async function undoInAnotherShard(page) {
 }
 
 async function banWhileOneIsDown(page) {
-  const ban = `/subjects/${ids[2]}/ban`;
+  const ban = `/subjects/player:${ids[2]}/ban`;
   await tell("stop");
   await page.getByRole("button", { name: "Ban …" }).click();
   await submit(page, "Ban");

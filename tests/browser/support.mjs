@@ -131,6 +131,7 @@ async function grantOnce(page) {
 
 async function banAndUnban(page) {
   await actions(page).getByRole("button", { name: "Ban" }).click();
+  await page.getByLabel("Token subject").fill("zoe"); // her token is not a player token
   await page.screenshot({ path: `${shots}/ban.png` });
   await confirm(page, "Ban", REASON);
   await everywhere((to) => statusOf(to + ZOE, player), 403);
@@ -151,9 +152,9 @@ async function auditLog(page) {
   await page.getByRole("cell", { name: `${REASON} name`, exact: true }).waitFor();
   assert.equal(await page.locator("main img").count(), 0);
   await look(page, "audit-reasons");
-  await page.getByLabel("Path prefix").fill("/subjects/");
+  await page.getByLabel("path prefix").fill("/subjects/");
   await eventually(() => page.locator("tbody td:nth-child(3)").allTextContents(), ["DELETE", "POST"]);
-  await page.getByLabel("Path prefix").fill("");
+  await page.getByLabel("path prefix").fill("");
   await see(page, "arena-1");
   assert.equal(await page.getByRole("cell", { name: /^GET/ }).count(), 0);
   await page.getByRole("button", { name: "Reads" }).click();
@@ -219,7 +220,7 @@ async function exportAndErase(page) {
   const confirmation = page.getByRole("dialog").getByLabel("Enter eve to confirm");
   await confirmation.fill("zoe");
   await submit(page, "Erase permanently", "ticket 4711");
-  await alert(page, "Enter the ID eve");
+  await alert(page, "Enter eve");
   await confirmation.fill("eve");
   await confirm(page, "Erase permanently", "ticket 4711");
   await everywhere((to) => statusOf(to + path), 410);

@@ -4,18 +4,16 @@ and is for everybody.   usage: test_dashboard.py GLOBALSTATE FOLDER [SEED]
 With a SEED each page is seen in both widths and both colours, but only in two of their four pairs.
 Installs what package-lock.json names into FOLDER (once: until the lock changes). Pictures go to FOLDER/shots.
 The environment variable SCENARIOS limits the run to some of the groups that the end of dashboard.mjs lists."""
-import json, os, subprocess, sys, tempfile, threading, time
+import glob, json, os, subprocess, sys, tempfile, threading, time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 from support.cluster import Cluster, token, wait_for
 from support.forwarder import Network
-from support.postgres import Postgres
 import scenes
 from support import npm, standbys
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
-SCRIPTS = ("actions.mjs", "dashboard.mjs", "harness.mjs", "lost.mjs", "players.mjs", "presentation.mjs",
-           "raid.mjs", "support.mjs", "theft.mjs")
+SCRIPTS = glob.glob("*.mjs", root_dir=HERE)
 MARKUP = "<img src=x onerror=alert(1)>"
 RAIDER = "<i>bot23</i>"
 
@@ -42,8 +40,8 @@ def with_standby(browser):
         browser.stdin.flush()
         return browser.stdout.readline()
 
-    with Postgres() as server, Cluster(PROGRAM, regions=["eu-west"], start=False, DATABASE_URL=server.create("eu"),
-                                       GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE) as region:
+    with Cluster(PROGRAM, regions=["eu-west"], start=False, DATABASE_URL=scenes.postgres().create("standbys"),
+                 GS_STANDBY="on", GS_LEASE=standbys.LONG_LEASE) as region:
         first = standbys.start_active(region["eu-west"])
         second = standbys.start_standby(standbys.add_process(first, "b"))
         if reply(f"http://127.0.0.1:{first.http_port} http://127.0.0.1:{second.http_port}") == "hand over\n":
@@ -71,9 +69,11 @@ def answer(cluster, network, browser, end_writes):
             for region, motto in (("eu-west", "Forward"), ("ap-south", "Onward")):
                 write(cluster[region], "guild/red", {"op": "set", "path": "/motto", "value": motto})
                 write(cluster[region], "bag/ada", {"op": "add", "path": "/items", "value": f"gem of {region}"})
+        elif line == "isolate\n":
+            network.isolate("ap-south")
         elif line == "heal\n":
             network.heal()
-        elif line in ("forked\n", "ahead\n", "suspended\n"):
+        elif line in ("forked\n", "ahead\n", "suspended\n", "rpg\n"):
             troubled = getattr(scenes, line.strip())(PROGRAM)
         elif line == "end writes\n":
             end_writes()
@@ -93,8 +93,8 @@ def main():
     shots = os.path.join(FOLDER, "shots")
     os.makedirs(shots, exist_ok=True)
     network = Network()
-    with Cluster(PROGRAM, regions=["alone"], GS_AUTH="off", JWT_SECRET=None) as alone, \
-            Cluster(PROGRAM, network=network, start=False) as cluster:
+    with Cluster(PROGRAM, regions=["alone"], node_type=scenes.PostgresNode, GS_AUTH="off", JWT_SECRET=None) as alone, \
+            Cluster(PROGRAM, network=network, start=False, node_type=scenes.PostgresNode) as cluster:
         for node in cluster:
             node.extra["GS_LOCATION"] = scenes.PLACES[node.region]
         cluster.start()
@@ -138,6 +138,7 @@ def main():
                                     for sub in ("auth0|mia", "max", "bot7", RAIDER)},
                         "agent": token("support@example.org", aggregates=["account/*"], **lasting),
                         "operator": token("operator@example.org", **lasting),
+                        "helper": token("helper", "state:read state:write events:read", **lasting),
                         "reader": token("reader", "state:read", **lasting),
                         "watcher": token("watcher", "state:read sync:read", **lasting)}
             with subprocess.Popen(["node", "dashboard.mjs", json.dumps(question)], cwd=FOLDER, text=True,

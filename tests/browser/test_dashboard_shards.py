@@ -8,6 +8,7 @@ from support.cluster import Cluster, token
 from support.shard_cluster import Router, ShardCluster, addresses_of, id_in
 from support.splitting import split
 from support import npm
+from scenes import PostgresNode
 
 PROGRAM, FOLDER = map(os.path.abspath, sys.argv[1:3])
 EU = "eu-west"
@@ -15,7 +16,7 @@ EU = "eu-west"
 
 @contextlib.contextmanager
 def router_after_split():
-    with Cluster(PROGRAM, [EU]) as cluster, \
+    with Cluster(PROGRAM, [EU], node_type=PostgresNode) as cluster, \
             Router([addresses_of(shard[EU]) for shard in split(cluster, 2)], is_patient=True) as router:
         for shard in range(2):
             router.wait_serves(shard)
@@ -26,7 +27,8 @@ def main():
     npm.install(HERE, FOLDER, "harness.mjs", "shards.mjs")
     shots = os.path.join(FOLDER, "shots")
     os.makedirs(shots, exist_ok=True)
-    with ShardCluster(PROGRAM, shards=3, regions=[EU]) as sharded, router_after_split() as successors:
+    with ShardCluster(PROGRAM, shards=3, regions=[EU], node_type=PostgresNode) as sharded, \
+            router_after_split() as successors:
         router, failing = sharded.routers[EU], sharded.shards[1][EU]
         settings = {"node": router.url, "single": f"http://127.0.0.1:{sharded.shards[2][EU].http_port}",
                     "ids": [id_in(shard, 3, "realm") + "::ada" for shard in range(3)], "shots": shots,

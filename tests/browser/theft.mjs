@@ -49,7 +49,7 @@ async function findTheThief(page) {
   await see(page, "no rejected calls, no pending timers and no lost writes");
   await page.getByRole("button", { name: "Ban …" }).waitFor();
   assert.match(await page.title(), /^EveWolf – /);
-  assert.deepEqual(await page.getByRole("heading", { level: 2 }).allTextContents(), ["Aggregates", "Events"]);
+  assert.deepEqual(await page.getByRole("heading", { level: 2 }).allTextContents(), ["Aggregates", "Audit entries of staff and servers", "Events"]);
   await page.screenshot({ path: `${shots}/theft-player.png` });
 }
 

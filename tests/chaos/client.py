@@ -12,7 +12,7 @@ from support.http_client import Client
 
 Json = Dict[str, Any]
 RETRY_SECONDS = 0.4
-UNCERTAIN_CODES = (None, "store_outcome_unknown", "shutting_down", "not_yet_stored")  # docs/errors.md
+UNCERTAIN_CODES = (None, "store_outcome_unknown", "shutting_down", "not_yet_stored")  # docs/reference/errors.md
 
 
 def outcome_of(response: Response) -> str:

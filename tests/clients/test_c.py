@@ -187,9 +187,9 @@ class Sharded(unittest.TestCase):
         results = [client.send(method, "/state/player/ada")[1:3] for method in ("GET", "DELETE", "GET")]
         self.assertEqual(results, [(200, ""), (200, ""), (421, "wrong_shard")])
 
-    def test_a_client_without_shards_names_none(self):
+    def test_a_client_without_the_option_learns_the_shards(self):
         region = Region(self, (200, {}, {"Shard": "1/3"}))
-        self.assertEqual(Client(self, region).send("GET", "/state/player")[0], 0)
+        self.assertEqual(Client(self, region).send("GET", "/state/player")[1:3], (400, "shard_required"))
         self.assertEqual(region.sent("Shard"), [None])
 
 

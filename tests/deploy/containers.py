@@ -98,6 +98,8 @@ class Image(Case):
             (copy / source).parent.mkdir(parents=True, exist_ok=True)
             tool("cp", "-R", str(ROOT / source), str(copy / source))
         tool("meson", "setup", "-Dtests=false", str(copy / "build"), str(copy), CC="clang-22")
+        tool(str(copy / "tests/python"), "-c", "import runpy, sys; runpy.run_path(sys.argv[1])",
+             str(copy / "deploy/training.py"))
 
     def test_packages_are_listed(self):
         """Each package with a file in the image is one that the Containerfile installs, or a library."""

@@ -9,6 +9,10 @@ if get_option('b_sanitize') == 'none'
   test('production', python3, args: [files('production.py'), globalstate_exe], suite: 'integration', timeout: 400)
 endif
 
+# The load that trains the optimizer, at its smallest size.
+test('training', python3, args: [files('../../deploy/training.py'), globalstate_exe, '3', '5'], suite: 'integration',
+  timeout: 400)
+
 # The Debian package, in a copy of this machine's files.
 test('package', files('package.sh'), args: [meson.project_source_root(), globalstate_exe], suite: 'deploy', timeout: 600)
 

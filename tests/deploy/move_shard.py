@@ -1,4 +1,4 @@
-"""A shard moves to a new process under load, by the steps of docs/shards.md. No request fails in either shard.
+"""A shard moves to a new process under load, by the steps of shards.md. No request fails in either shard.
 
 usage: move_shard.py GLOBALSTATE"""
 import concurrent.futures, contextlib, signal, sys, threading, time, unittest

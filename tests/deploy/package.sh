@@ -46,7 +46,7 @@ fi
 completions=$(bash -c '. /usr/share/bash-completion/completions/globalstate
     COMP_WORDS=(globalstate sta) COMP_CWORD=1; _globalstate; echo "${COMPREPLY[*]}"
     COMP_WORDS=(globalstate status --wa) COMP_CWORD=2; _globalstate; echo "${COMPREPLY[*]}"')
-[[ $completions == $'status\n--wait' ]] || fail "completion: $completions"
+[[ $completions == $'status staging\n--wait' ]] || fail "completion: $completions"
 
 # The tutorial's regions, for a user without privileges.
 install -d -o nobody '/tmp/new user'
@@ -119,8 +119,8 @@ grep -q 'gs_cli_serve at .*serve.c:[1-9]' /package/log || fail "the backtrace: $
 quick_dpkg --purge globalstate-dbgsym
 start
 
-# What docs/operations.md has root type.
-eval "$(grep '^as_node()' /usr/share/doc/globalstate/operations.md)"
+# What docs/operations/maintenance.md has root type.
+eval "$(grep '^as_node()' /usr/share/doc/globalstate/maintenance.md)"
 globalstate token --secret-file /etc/globalstate/jwt-secret --subject operator --scopes admin >token
 globalstate status --token-file token >/package/log || fail "status: $(</package/log)"
 # What the timer runs, with the unit's user and settings.
@@ -269,7 +269,7 @@ dpkg-deb -x "$made" "$home/files"
 "$home/files/usr/bin/globalstate-demo" --help >/dev/null || fail "the unpacked globalstate-demo does not start"
 for file in lib/systemd/system/globalstate.service usr/share/man/man1/globalstate.1.gz \
     usr/share/bash-completion/completions/globalstate \
-    usr/share/doc/globalstate/{tutorial,operations,runbook,high-availability}.md \
+    usr/share/doc/globalstate/{tutorial,maintenance,runbook,high-availability}.md \
     usr/share/doc/globalstate/{changelog.gz,lua-license.txt} \
     usr/share/doc/globalstate/{alerts.yml,prometheus.yml,globalstate.json,router.{sh,awk,cfg}}; do
     [[ -s $home/files/$file ]] || fail "the package lacks $file"

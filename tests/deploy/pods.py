@@ -245,7 +245,7 @@ class Region(unittest.TestCase):
             self.assertEqual(roll(), [other])
 
     def test_restore(self):
-        """Follows docs/containers.md."""
+        """Follows docs/operations/containers.md."""
         with self.writes():
             back_up()
         self.assertRegex(call(self.host, "GET", "/metrics")[1], rb"\ngs_backup_age_seconds \d")

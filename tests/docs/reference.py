@@ -10,23 +10,17 @@ import pathlib
 import re
 import subprocess
 import sys
+import textwrap
 from typing import Any, Callable
 
 PLACE = re.compile(r"(<!-- table: (\w+) -->\n).*?(<!-- end of table -->)", re.S)
 SETTING = re.compile(r"^  (\w+) +(?:--([\w-]+) +)?(.*?)(?: \((?:(\d+) to (\d+))?(?:, )?(?:default ([^()]*))?\))?$")
 METHODS = ("get", "post", "put", "patch", "delete")
 SUBCOMMANDS = {"token": ("revoke",)}  # with options of their own
-DEFAULT_URL = " (default http://127.0.0.1:8087)"
-# Options that are printed once. A command whose help says anything else about one of them keeps its own line.
-SHARED = {
-    "--url URL": "node URL" + DEFAULT_URL,
-    "--token-file FILE": "file containing a JWT",
-    "--shard I": "with shards: cover only this shard (default: all shards, through the router)",
-    "--json": "print JSON",
-    "--data-dir DIR": "the node's data directory (default: GS_DATA_DIR, else ./data)",
-    "--move-homes": "move the homes of the written aggregates to the region, instead of borrowing them",
-}
-SCOPES = r"(?: with (scopes? .*))?"  # what may follow the meaning of --token-file
+OPTION = re.compile(r"--[\w-]+")
+SHARED = ("--url URL", "--token-file FILE", "--shard I", "--json")  # commands.md explains them once
+WITHOUT_SCOPE = {"none": "No token", "any": "Any token"}
+HTTP_STATUSES = ("405", "408", "411", "415", "417", "426", "431", "501", "505")  # their codes need no advice
 MAKE_AGAIN = "ninja -C build reference"
 
 
@@ -34,72 +28,75 @@ def said(program: str, *arguments: str) -> str:
     return subprocess.run([program, *arguments, "--help"], capture_output=True, text=True, check=True).stdout
 
 
-def cell(text: str) -> str:
-    """Text of the program in a table: a bar would end the cell, an angle bracket would begin a tag."""
+def escaped(text: str) -> str:
+    """Text of the program in a page, where an angle bracket would begin a tag."""
     parts = text.split("`")
     parts[::2] = [re.sub(r"([*_<])", r"\\\1", part) for part in parts[::2]]
-    return "`".join(parts).replace("|", "\\|")
-
-
-def table(*rows: tuple[str, ...]) -> str:
-    lines = ["| " + " | ".join(row) + " |" for row in rows]
-    return "\n".join([lines[0], "|" + "---|" * len(rows[0]), *lines[1:]]) + "\n"
+    return "`".join(parts)
 
 
 def settings(program: str, _: Any) -> str:
-    sections: list[tuple[str, list[tuple[str, ...]]]] = []
+    lines = []
     for line in said(program, "serve").split("\n\n", 2)[2].splitlines():
-        found = SETTING.match(line)
-        if found:
+        if found := SETTING.match(line):
             name, flag, meaning, least, most, default = found.groups()
-            given = f"`{default}`" if default else ""
-            if least:
-                given += f" ({int(least):,} to {int(most):,})" if int(most) < 1 << 40 else f" (at least {int(least):,})"
-            sections[-1][1].append((f"`{name}`, `--{flag}`" if flag else f"`{name}`", given.strip(), cell(meaning)))
+            values = [f"default `{default}`"] if default else []
+            if least and int(most) < 1 << 40:
+                values.append(f"{int(least):,} to {int(most):,}")
+            elif least and int(least) > 0:
+                values.append(f"at least {int(least):,}")
+            names = f"`{name}`, `--{flag}`" if flag else f"`{name}`"
+            given = f" ({'; '.join(values)})" if values else ""
+            lines.append(f"- {names}{given}: {escaped(meaning)}\n")
         elif line.startswith("  "):
             sys.exit(f"reference.py: not understood in the settings: {line}")
         elif line:
-            sections.append((line, []))
-    head = ("variable, flag", "default", "meaning")
-    return "\n".join(f"### {title}\n{table(head, *rows)}" for title, rows in sections)
+            lines.append(f"\n### {line}\n")
+    return "".join(lines).lstrip()
 
 
-def without_shared(text: str) -> str:
-    """A command's help, in which one line names its shared options, and a single usage line does not repeat them."""
-    has_one_form = len(re.findall(r"^(?:usage:| +or:)? +globalstate ", text, re.M)) == 1
-    taken = []
-    for usage, meaning in SHARED.items():
-        option = usage.split()[0]
-        if has_one_form and f"\n  {option} " in text:
-            text = re.sub(rf" \[{usage}\](?!…)", "", text).replace("… …", "…")
-        if line := re.search(rf"^  {option} +{re.escape(meaning)}{SCOPES}\n", text, re.M):
-            text = text.replace(line[0], "")
-            taken.append(f"{option} ({line[1]})" if line[1] else option)
-    return text.replace(DEFAULT_URL, "").rstrip() + (f"\n  shared: {', '.join(taken)}\n" if taken else "\n")
+def synopsis(text: str) -> str:
+    """The usage lines of a command's help, and the names of the options that they omit, without the shared ones."""
+    usage = "\n".join(re.findall(r"^(?:usage:| +or:)? +(globalstate .*)", text, re.M))
+    if not usage:
+        sys.exit(f"reference.py: no usage line in this help: {text}")
+    shown = OPTION.findall(" ".join((usage, *SHARED)))
+    omitted = " ".join(option for option in re.findall(r"^  (--[\w-]+)", text, re.M) if option not in shown)
+    for option in SHARED:
+        usage = re.sub(rf" \[{option}\](?!…)", "", usage)
+    lines = textwrap.wrap(omitted, 120, initial_indent="  also: ", subsequent_indent=" " * 8, break_on_hyphens=False)
+    return "\n".join([usage.replace("… …", "…"), *lines])
 
 
 def commands(program: str, _: Any) -> str:
-    shared = "".join(f"  {usage:<18} {meaning}\n" for usage, meaning in SHARED.items())
-    text = ["## Shared options\nEach command names those that it takes after `shared:`. "
-            f"Its own `--url` has the same default, unless it says otherwise.\n\n```\n{shared}```\n"]
+    text = []
     for name, does in re.findall(r"^  ([\w-]+) +(.*)$", said(program), re.M):
         text.append(f"## {name}\n{does[0].upper()}{does[1:]}.\n".replace("<", "\\<"))
         if name != "serve":  # its settings have a page of their own
             helps = [said(program, name), *(said(program, name, word) for word in SUBCOMMANDS.get(name, ()))]
-            text.append("```\n" + "\n".join(map(without_shared, helps)).strip() + "\n```\n")
+            text.append(textwrap.indent("\n".join(map(synopsis, helps)), "    ") + "\n")
     return "\n".join(text)
 
 
 def routes(_: str, document: Any) -> str:
-    return "".join(f"- `{method.upper()} {path}` ({operation.get('x-scope', 'none')}): {cell(operation['summary'])}.\n"
-                   for path, operations in document["paths"].items() for method, operation in operations.items()
-                   if method in METHODS)
+    """An item for each scope, with one line for each path."""
+    scopes: dict[str, dict[str, list[str]]] = {}
+    for path, operations in document["paths"].items():
+        for method, operation in operations.items():
+            if method in METHODS:
+                scopes.setdefault(operation.get("x-scope", "none"), {}).setdefault(path, []).append(method.upper())
+    listed = {scope: ",\n  ".join(f"`{'|'.join(methods)} {path}`" for path, methods in paths.items())
+              for scope, paths in scopes.items()}
+    return "".join(f"- **{WITHOUT_SCOPE.get(scope, scope)}**:\n  {listed[scope]}\n" for scope in sorted(listed))
 
 
 def codes(_: str, document: Any) -> str:
     """The document's introduction has this table; what only a defect shows (500) is of no use here."""
     rows = re.findall(r"^\| (`\w+`) \| ([\d, ]+) \| (.*) \|$", document["info"]["description"], re.M)
-    return "".join(f"- {code} ({status}): {advice}\n" for code, status, advice in rows if status != "500")
+    advised = "".join(f"- {code} ({status}): {advice}\n" for code, status, advice in rows
+                      if status != "500" and status not in HTTP_STATUSES)
+    standard = "".join(f"- {code} ({status})\n" for code, status, _ in rows if status in HTTP_STATUSES)
+    return f"{advised}\nThese codes have the standard meaning of their HTTP status:\n{standard}"
 
 
 TABLES: dict[str, Callable[[str, Any], str]] = {

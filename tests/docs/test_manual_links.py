@@ -17,7 +17,7 @@ class Manual(unittest.TestCase):
         cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         subprocess.run([sys.executable, ROOT / "deploy/package/manual.py", cls.folder], check=True)
         cls.pages = {page.name: page.read_text("utf-8") for page in cls.folder.glob("*.md")}
-        cls.sources = {page.name: page.read_text("utf-8") for page in [ROOT / "README.md", *ROOT.glob("docs/*.md")]}
+        cls.sources = {page.name: page.read_text("utf-8") for page in [ROOT / "README.md", *ROOT.glob("docs/**/*.md")]}
 
     def test_links_lead_to_packaged_files_and_headings(self):
         anchors = {name: headings(text) for name, text in self.pages.items()}

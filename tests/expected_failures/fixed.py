@@ -235,6 +235,23 @@ def rollback_applies_twice(stage):
 
 
 @script
+def repair_hides_its_doubt_about_a_grant(stage):
+    """The PUT's base precedes the grant, but the history does not show that."""
+    events = [stage.write(NAME, earn(-2), region="us")]
+    base = stage.call("GET", stage.path, region="us").json["version"]
+    events.append(stage.write(earn(2, once="gift"), region="us"))
+    stage.call("POST", f"{stage.path}/rollback", {"events": [event["eventId"] for event in events]})
+    rollback = stage.history()[-1]
+    with stage.partition():
+        stage.call("PUT", stage.path, {"name": "ada"}, {"Base-Version": str(base)}, region="us")
+        stage.write(earn(16, once="gift"), region="us")
+        stage.cancel(rollback)
+    stage.await_events("gs.rollback", 3)
+    expect([doubt["reason"] for event in stage.history() for doubt in event["data"].get("uncertain", [])
+            if doubt["path"] == "/gold"], ["older_base"])
+
+
+@script
 def rollbacks_leave_zero_counter(stage):
     stage.write(NAME)
     events = {region: stage.write(earn(5), region=region) for region in REGIONS}

@@ -47,12 +47,12 @@ static const char *path_in(const char *folder, const char *name, char ret_path[P
 
 __attribute__((constructor)) static void load_plan(void) {
     char path[PATH_MAX];
+    (void)unsetenv("LD_PRELOAD"); /* Child processes, such as pg_restore, run without faults. */
     const char *folder = getenv("FAULT_PLAN");
     disk = getenv("FAULT_DISK");
     if (folder == NULL || disk == NULL) {
         abort();
     }
-    (void)unsetenv("LD_PRELOAD"); /* Child processes, such as pg_restore, run without faults. */
     site_load_functions(path_in(folder, "functions", path));
     (void)path_in(folder, "spare", spare_prefix);
     site_list = open(path_in(folder, "sites", path), O_WRONLY | O_APPEND | O_CLOEXEC);

@@ -68,7 +68,7 @@ def write_in_view(regions, audience):
 
 
 def write_doomed(regions, audience):
-    """If a power loss took the disk's record of these writes too, nothing could show their loss (docs/anomalies.md)."""
+    """If a power loss took the disk's record of these writes too, nothing could show their loss (anomalies.md)."""
     write_in_view(regions, audience)
     regions.plan.write_back()
 

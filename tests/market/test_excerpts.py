@@ -11,10 +11,10 @@ class Excerpts(unittest.TestCase):
         self.check_excerpts("examples/market/README.md")
 
     def test_the_excerpt_of_the_guide_to_personal_data_equals_the_source(self):
-        self.check_excerpts("docs/personal-data.md", played=("sh", "text", "json"))
+        self.check_excerpts("docs/operations/personal-data.md", played=("sh", "text", "json"))
 
     def test_excerpts_of_the_modeling_guide_equal_the_source(self):
-        self.check_excerpts("docs/modeling.md", played=("sh", "text"))  # the test page_modeling runs those
+        self.check_excerpts("docs/guides/modeling.md", played=("sh", "text"))  # the test page_modeling runs those
 
     def check_excerpts(self, page, played=()):
         blocks = BLOCK.findall((ROOT / page).read_text())

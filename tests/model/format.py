@@ -83,7 +83,11 @@ class Delta:
         self.dots_known = {r.dot: r for other in known for r in other.records}
         self.dots_known.update({r.dot: r for r in event.records})
         previous = max([other.seq for other in known if other.origin == event.origin], default=0)
-        self.bytes = msgpack([previous, [self.change(r) for r in event.records if not r.follows]])
+        changes = [self.change(r) for r in event.records if not r.follows]
+        # > An increment among the attempts is the negated amount that the next change, an `unset`, removes
+        attempts = [[KINDS[COUNTER], r.dot[2], list(path), by] for r in event.records
+                    for path, by in sorted(r.amounts, key=lambda amount: [*map(str.encode, amount[0]), b"\xff"])]
+        self.bytes = msgpack([previous, changes, attempts] if attempts else [previous, changes])
 
     def number(self, origin):
         if origin not in self.table:

@@ -54,6 +54,7 @@ class Record:
     ids = ()  # the log entries that an update or a delete names
     is_rewrite = False  # a deletion by `set` of entries that as many values replace
     may_be_edited = False  # a deletion by a `set` that moves entries, and writes a value that could be an edit of these
+    amounts = ()  # an unset: (path, negated sum) of each counter whose marks and grants give another amount
     is_stored = True  # False: a value of an append that its own limit drops
 
     def __init__(self, kind, dot, path, value, takes, clock):
@@ -670,6 +671,11 @@ class Writer(ListWriter):
         record = self.record(UNSET, path, None, takes | cancelled)
         record.marks = marks
         record.lines = {r.path: once.taken_away(self.view.lines(r.path)) for r in seen if r.kind == ONCE}
+        # > It is present only if the marks and grants of the `unset` give another amount
+        for counter in {r.path for r in seen if r.kind in (COUNTER, ONCE)}:
+            marked = sum(f.value for r in marks if (r.kind, r.path) == (COUNTER, counter) for f in r.frame)
+            if self.view.exact_sum(counter) != marked - once.effect(record.lines.get(counter, {})):
+                record.amounts += ((counter, min(max(-self.view.exact_sum(counter), INT_MIN), INT_MAX)),)
         self.commit()
 
     def set(self, path, value, in_document=False):

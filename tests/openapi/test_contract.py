@@ -56,7 +56,7 @@ NEEDS_ANOTHER = {*((operation, 422, code) for operation in ("exportPlayer", "era
                  ("deployRevision", 504, "not_yet_stored"), ("putSchema", 504, "not_yet_stored"),
                  ("deleteSchema", 409, "not_linked"), ("deleteSchema", 504, "not_yet_stored"),
                  ("deployRevision", 409, "rename_conflict"), ("deployRevision", 422, "too_large"),
-                 ("getRevisionPart", 200, None),
+                 ("getRevisionPart", 200, None), ("repeatLostWrites", 412, "precondition_failed"),
                  ("callAction", 504, "not_yet_stored"),
                  ("checkRules", 202, None),
                  ("listStates", 503, "index_not_ready"), ("findHistory", 503, "index_not_ready"),
@@ -642,6 +642,25 @@ class Everything(unittest.TestCase):
         wide = [write(range(first, first + 150), {"op": "increment", "by": 1}) for first in (0, 150)]
         self.assertEqual(cancel(*wide), "too_large")
 
+    def test_5_outdated_previews(self):
+        id, outdated = self.new_id(), {"If-Match": f'"{"f" * 32}"'}
+        self.call("PUT", "/schema/diary", {"access": {"read": ["id"]}}, real=True)
+        events = [self.call("POST", "/events", {"aggregateType": "diary", "aggregateId": id, "eventType": "x", "ops": [
+            {"op": "set", "path": "/n", "value": 1}]}, real=True).json["eventId"]]
+        part = self.call("POST", "/revisions/parts", {"bytes": "gahyZXZpc2lvbqwwMDAwMDAwMDAwMDA="}, real=True).json
+        self.set_timer()
+        self.call("POST", f"/subjects/{id}/ban", {"reason": "fraud"}, real=True)
+        for method, path, body in (("POST", "/rollback", {"events": events}),
+                                   ("POST", f"/subjects/{id}/ban", {"reason": "spam"}),
+                                   ("DELETE", f"/subjects/{id}/ban", {}),
+                                   ("POST", f"/state/diary/{id}/rollback", {"toVersion": 0}),
+                                   ("POST", f"/players/{id}/erase", {"reason": "r"}),
+                                   ("POST", "/revisions", {"manifest": part["part"]}),
+                                   ("DELETE", "/timers/sword/ada/x?at=1", None)):
+            self.assertEqual(self.call(method, path, body, outdated, real=True).status, 412, path)
+        tag = self.call("GET", f"/subjects/{id}/ban", real=True).headers["preview-tag"]
+        self.assertEqual(self.call("DELETE", f"/subjects/{id}/ban", {}, {"If-Match": tag}, real=True).status, 204)
+
     def test_5_rollback(self):
         id, key = self.new_id(), {"Idempotency-Key": self.new_id()}
         path = f"/state/player/{id}/rollback"
@@ -887,12 +906,13 @@ class Everything(unittest.TestCase):
                 if method != "HEAD" and (answer.status != 503 or answer.json["code"] != "starting"):
                     served.add(path if path.startswith("/analytics") else path.split("?")[0].split("/")[1])
         self.assertEqual(served, {"", "audit", "bans", "cluster", "dashboard", "erasures", "forks", "health", "metrics",
-                                  "openapi", "openapi.json", "peers", "quarantine", "rules", "schema", "subjects",
+                                  "me", "openapi", "openapi.json", "peers", "quarantine", "rules", "schema", "subjects",
                                   "sync", "violations", "doctor", "/analytics/load", "/analytics/requests"})
 
     def test_8_identity_without_authentication(self):
         with Server(PROGRAM, "auth=off") as server:
-            self.assertEqual(server.call("GET", "/me").json, {"subject": "anonymous"})
+            me = server.call("GET", "/me").json
+            self.assertEqual((me["subject"], "playerId" in me, "admin" in me["scopes"]), ("anonymous", False, True))
             self.assertEqual(server.call("GET", "/me", bearer="player:ada").status, 401)
             for path in ("/me", "/analytics/load"):
                 answer = server.call("GET", path, headers={"Host": "other.example"})

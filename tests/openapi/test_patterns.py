@@ -4,7 +4,6 @@ The test takes the operations from the served OpenAPI document. An operation wit
 usage: test_patterns.py GLOBALSTATE [--without-faketime]
 """
 import base64
-import itertools
 import json
 import re
 import sys
@@ -175,7 +174,7 @@ QUARANTINE_CASES = {
     "getQuarantined": reads(FILTERED if HAS_FAKETIME else 404, "/quarantine/<held>"),
     "releaseQuarantined": [("/quarantine/<held>/release", {"reason": "none"}, 403)],
 }
-DOCUMENTED = {"getMetrics": {"foreignqueue"}}  # docs/security.md: /metrics needs no token and names subscriptions
+DOCUMENTED = {"getMetrics": {"foreignqueue"}}  # security.md: /metrics needs no token and names subscriptions
 
 
 def foreign_words(data):
@@ -249,9 +248,8 @@ class Patterns(unittest.TestCase):
         self.assertEqual(get("/sync/" + identifiers["sync"])["aggregateTypes"], ["player"])
         self.assertEqual(get(f"/audit?target=/state/{OTHER}&limit=1"), {"entries": [], "next": None})
         writes = get("/audit?kind=write")["entries"]
-        targets = (f"/state/{ADA}", f"/state/{ADA}/rollback")
         self.assertEqual({(entry["subject"], entry["target"]) for entry in writes}, {
-            ("ada", "/events"), ("ada", "/sync"), *itertools.product(("ada", "server"), targets)})
+            ("ada", "/events"), ("ada", "/sync"), ("ada", f"/state/{ADA}"), ("server", f"/state/{ADA}")})
         paged, cursor = [], ""
         while cursor is not None:
             page = get("/audit?kind=write&limit=1" + (cursor and "&cursor=" + cursor))

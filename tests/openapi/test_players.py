@@ -48,7 +48,8 @@ class Players(unittest.TestCase):
             self.assertIn(socket.call(method, target, body)["status"], (response.status, 404), target)
             if response.status < 300 and response.body:  # a new member must be allowed, or be listed here
                 full = node.call(method, target, body).json
-                self.assertEqual(set(response.json) - {"playerId"}, set(full) - {"conflicts", "rights"}, target)
+                self.assertEqual(set(response.json) - {"playerId"}, set(full) - {"conflicts", "rights", "scopes"},
+                                 target)
             return response.status
 
         guarded = [operation for operation in contract.operations if operation.scope]

@@ -11,7 +11,7 @@ SUITE = ROOT / "tests/conformance/clients"
 LEFT_OUT = {
     "A player's token cannot run a worker.": [
         "*Calls.test_worker_*", "WebSocketCalls.test_idle_take_outlasts_the_attempt_timeout",
-        "DeadConnections.test_long_wait"],
+        "DeadConnections.test_long_wait", "Workers.*"],
     "The add-on does not support shards.": ["HttpShards.*", "WebSocketShards.*", "Splits.*", "BehindRouter.*"],
 }
 

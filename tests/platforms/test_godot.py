@@ -78,7 +78,11 @@ class CarelessUse(EngineCase):
             succeed(cls.node.call("PUT", f"/actions/{name}", {"players": True, "source": source}))
 
     def run_in_engine(self):
-        name = self._testMethodName
+        name, settings = self._testMethodName, self.project.folder / "project.godot"
+        if "on_the_web" in name:
+            text = settings.read_text("utf-8")
+            self.addCleanup(settings.write_text, text, "utf-8")
+            settings.write_text(f'_custom_features="web"\n{text}[audio]\ndriver/mix_rate.web=44100\n', "utf-8")
         output = self.play("careless.gd", CASE=name, URL=f"http://127.0.0.1:{self.node.http_port}", TOKEN=player(name),
                            ADMIN=token(), EXPIRING=player(name, exp=int(time.time()) - CLOCK_SKEW + 8))
         self.assertRegex(output, r"^[1-9]\d* checks were made")

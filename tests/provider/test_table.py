@@ -1,4 +1,4 @@
-"""The table of identity providers in docs/security.md. A node with a row's settings gets tokens of that provider's
+"""The table of identity providers in security.md. A node with a row's settings gets tokens of that provider's
 shape, signed with a local key. The table's placeholders serve as the values.
 
 usage: test_table.py GLOBALSTATE
@@ -15,7 +15,7 @@ from support.cluster import Cluster, wait_for
 from support.key_server import KeyServer
 
 PROGRAM = sys.argv.pop(1)
-MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/security.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/operations/security.md"
 UUID = "6c1e0a52-0b7d-4a35-9d3f-2f6a8e1b7c90"
 
 # `claims` is a player's token. The other members change it: `also` into further tokens of that player, `foreign` into

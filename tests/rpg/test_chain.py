@@ -36,8 +36,8 @@ def edition(number: int) -> list[tuple[str, str, str]]:
     field = f'"/edition{number}": {{"type": "register"}},'  # The schema is closed.
     return [*(("data/shop.csv", f"{offer},{-goods['gold']},", f"{offer},{number - goods['gold']},")
               for offer, goods in SHOP.items()),
-            ("lib/heroes.lua", '"activeAt", ctx.now)', f'"activeAt", ctx.now) {lock}'),
-            ("hero.json", '"/activeAt"', f'{field} "/activeAt"')]
+            ("lib/heroes.lua", '"active", true)', f'"active", true) {lock}'),
+            ("hero.json", '"/active"', f'{field} "/active"')]
 
 
 class Chain(unittest.TestCase):
@@ -138,7 +138,7 @@ class Chain(unittest.TestCase):
             event["revision"] == revision for event in self.purchases()), PATIENCE, every=0.2)
 
     def add(self) -> None:
-        """docs/deployment.md, "Add a region later". Node runs `keygen`."""
+        """docs/operations/deployment.md, "Add a region later". Node runs `keygen`."""
         with self.playing(EU, US, ASIA):
             node = Node(self.cluster, NEW)
             with open(self.cluster.trust_file, "a", encoding="utf-8") as file:
@@ -164,7 +164,7 @@ class Chain(unittest.TestCase):
             self.network.heal()
 
     def drain(self) -> None:
-        """docs/runbook.md, "A planned stop"."""
+        """docs/operations/runbook.md, "A planned stop"."""
         self.gather_homes(ASIA)
         with self.playing(EU, US, NEW):
             self.assertIn("may be stopped", self.order(ASIA, "drain", "--to", US))
@@ -175,7 +175,7 @@ class Chain(unittest.TestCase):
             self.await_ready(ASIA)
 
     def lose_and_retire(self) -> None:
-        """docs/operations.md, "Retire a region". The lost region has the homes, and keeps its old trust file."""
+        """maintenance.md, "Retire a region". The lost region has the homes, and keeps its old trust file."""
         node = self.cluster[ASIA]
         self.gather_homes(ASIA)
         node.kill()
@@ -189,7 +189,7 @@ class Chain(unittest.TestCase):
             pass
 
     def restore(self, backup: str) -> None:
-        """docs/operations.md, "Back up and restore"."""
+        """docs/operations/maintenance.md, "Back up and restore"."""
         node = self.cluster[US]
         self.world.replicate()
         node.stop()
@@ -202,7 +202,7 @@ class Chain(unittest.TestCase):
             pass
 
     def rotate(self) -> None:
-        """docs/deployment.md, "Change a region's key"."""
+        """docs/operations/deployment.md, "Change a region's key"."""
         node = self.cluster[EU]
         new_key = node.key_file + "-2"
         self.command("keygen", "--region", EU, "--out", new_key)

@@ -1,4 +1,4 @@
-"""The backend's rules hold against a cheating player, and its model behaves as docs/modeling.md says.
+"""The backend's rules hold against a cheating player, and its model behaves as docs/guides/modeling.md says.
 
 usage: test_rules.py GLOBALSTATE
 """

@@ -47,6 +47,13 @@ class Undo(unittest.TestCase):
     def findings(self):
         return {promise: found for promise, found in audit(self.reports, self.world.collect()).items() if found}
 
+    def test_a_later_action_leaves_the_undoing_of_a_purchase_certain(self):
+        ada = self.players[0]
+        for offer in ("box", "wood"):
+            ada.buy(offer=offer)
+        plan = ada.node.call("POST", "/rollback?dryRun=true", {"events": [self.reports[-2]["eventId"]]}).json
+        self.assertEqual((plan["canceled"], plan["consequences"].get("uncertain")), (1, None))
+
     def test_the_gold_of_a_cheater(self):
         eve, ada, bob = self.players
         bow = ada.bow()

@@ -28,7 +28,8 @@ SUBJECTS = {
     "integration/history": "node/core/show node/core/turns node/history node/runtime/jobs node/service/history "
                            "node/store/finder node/store/index",
     "integration/live": "node/service/live node/service/subscriptions",
-    "integration/membership": "node/core/closing node/core/forks node/core/identity node/core/origins",
+    "integration/membership": "node/core/closing node/core/forks node/core/identity node/core/lost "
+                              "node/core/merge node/core/origins",
     "integration/monitoring": "node/base/system node/insight node/runtime/health node/service/admin",
     "integration/ownership": "node/core/drain node/core/home node/core/waits",
     "integration/replication": "gossip node/core/compare node/core/digest node/core/exchange node/core/identity "

@@ -2,7 +2,7 @@
  * log begins behind them. When that other one loses its disk, too, before everybody had its newest records, no log has
  * these any more. Who lacks them would have to begin with such states as well, and may not while it has something that
  * these lack. Where that is so on both sides, no exchange ever brings them together: the product waits for an operator
- * (docs/runbook.md, "A region needs a snapshot"), who keeps one side and starts the others anew, empty;
+ * (docs/operations/runbook.md, "A region needs a snapshot"), who keeps one side and starts the others anew, empty;
  * what only they had is lost, as it is with a disk. */
 #include "tests/simulation/checks.h"
 
@@ -39,7 +39,7 @@ static bool join(struct gs_vector *to, const struct gs_vector *from) {
 /* Everybody gets what others' logs still have, or the states of one who has all that it has, until nothing moves. */
 static void know_all(const struct sim_world *world, struct outlook *outlook) {
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
-        (void)gs_vector_copy(&outlook->has[i], gs_core_stored(world->nodes[i].core));
+        gs_vector_copy(&outlook->has[i], gs_core_stored(world->nodes[i].core));
     }
     for (bool moved = true; moved;) {
         moved = false;

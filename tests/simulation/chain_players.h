@@ -13,7 +13,7 @@
 
 enum { SIM_REQUEST_MS = 3000 };
 
-/* What a node must serve, after the table "When another region is down" in docs/consistency.md. From SIM_SERVES_PLAIN
+/* What a node must serve, after the table "When another region is down" in consistency.md. From SIM_SERVES_PLAIN
  * on, each value includes the previous one. */
 enum sim_service {
     SIM_SERVES_RETIRED, /* The node must reject every write. */

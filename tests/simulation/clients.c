@@ -335,6 +335,9 @@ static void run_calls(struct sim_world *world, struct sim_call *first) {
             commands[count++] = begin_call(world, call);
         }
     }
+    for (uint32_t i = 0; i < count; i++) {
+        commands[i]->is_independent = world->now_ms % 4 != 0;
+    }
     for (uint32_t done = 0; done < count && node->epoch == epoch;) {
         struct gs_core_event event = {.type = GS_CORE_COMMAND,
                                       .command = commands[done],

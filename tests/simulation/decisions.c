@@ -268,7 +268,7 @@ void sim_node_cut(struct sim_world *world, struct sim_node *node, const struct g
     if (keeps_checkpoint) {
         kept.keeps = node->disk.keeps;
         kept.keep_count = kept.safe_keeps = node->disk.keep_count;
-        (void)gs_base_copy(&kept.base, &node->disk.base);
+        gs_base_copy(&kept.base, &node->disk.base);
         node->disk.keeps = NULL;
         node->disk.keep_count = 0;
     }

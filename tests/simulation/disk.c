@@ -49,7 +49,7 @@ static void copy_base(struct sim_disk *to, const struct sim_disk *from) {
     if (from->base.position == 0) {
         return;
     }
-    (void)gs_base_copy(&to->base, &from->base);
+    gs_base_copy(&to->base, &from->base);
     copy_keeps(to, from);
     to->safe_keeps = to->keep_count;
 }

@@ -1,6 +1,6 @@
 #include "tests/simulation/lobbies.h"
 
-#include "node/core/forks/merge.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"

@@ -95,7 +95,8 @@ static int extent(struct gs_history_reader *base, uint64_t *ret_last, uint64_t *
 }
 
 static int log_base(struct gs_history_reader *base, struct gs_base *ret_base) {
-    return gs_base_copy(ret_base, &disk_of(base)->base);
+    gs_base_copy(ret_base, &disk_of(base)->base);
+    return 0;
 }
 
 static int record(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_record) {
@@ -131,7 +132,9 @@ static int write_version(const struct gs_history_reader *base, const struct gs_e
         }
         error = gs_record_parse(gs_slice_make(source->bytes, source->length), &parts);
         error = error != 0 ? error : gs_batch_read_head(parts.batch.bytes, parts.batch.length, &head);
-        error = error != 0 ? error : gs_version_vector_set(&vector, number, head.first_seq + entry->event);
+        if (error == 0) {
+            gs_version_vector_set(&vector, number, head.first_seq + entry->event);
+        }
         is_last = entry->position == position && entry->event == event;
     }
     gs_version_number_write(count, list);

@@ -17,10 +17,7 @@ void sim_losses_record(struct sim_world *world, struct sim_node *node, enum sim_
         if (loss.after >= loss.last) {
             continue;
         }
-        if (gs_array_reserve((void **)&world->losses, &world->loss_capacity, world->loss_count, sizeof loss) != 0) {
-            sim_fail(world, "out of memory");
-            break;
-        }
+        gs_array_reserve((void **)&world->losses, &world->loss_capacity, world->loss_count, sizeof loss);
         world->losses[world->loss_count++] = loss;
     }
     gs_vector_close(&node->held);

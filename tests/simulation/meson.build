@@ -128,6 +128,9 @@ test('simulation-cut-after-a-return', simulate, args: ['--suspensions', '--optio
 # A restored heir brings a removed record back, so the returning region cuts its log twice at that record.
 test('simulation-cut-twice', simulate, args: ['--suspensions', '--options', 'shipped,fence', '--first', '8800990', '--seeds', '1'], suite: 'simulation', timeout: 60)
 
+# One peer reports that the events of a returning region are gone, while the other does not respond.
+test('simulation-stale-beside-a-silent-peer', simulate, args: ['--suspensions', '--options', 'shipped,closed,fence,await', '--first', '34000038', '--seeds', '1'], suite: 'simulation', timeout: 60)
+
 # The chunks of a snapshot overtake each other, which must not count against their sender.
 test('simulation-chunks-out-of-order', simulate, args: ['--chains', '--options', 'shipped,closed', '--first', '16000010', '--seeds', '1'], suite: 'simulation', timeout: 120)
 

@@ -1,5 +1,5 @@
 #include "node/core/cold/redo.h"
-#include "node/core/log/sharing.h"
+#include "node/core/log/beat.h"
 #include "tests/simulation/catch_up.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/dials.h"
@@ -74,7 +74,7 @@ static struct gs_core *make_core(struct sim_world *world, const struct sim_node 
     if (gs_core_new(&config, &core) != 0) {
         sim_fail(world, "node %u: no core", node->index);
     } else {
-        gs_sharing_allow(core, (world->plan.options & SIM_OPTION_SHARING) != 0);
+        gs_beat_allow(core, (world->plan.options & SIM_OPTION_SHARING) != 0);
     }
     return core;
 }

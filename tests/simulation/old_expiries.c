@@ -54,7 +54,7 @@ void sim_old_expiry_delete(struct sim_world *world, uint32_t node, const char *i
     const struct gs_write write = {
         .event_type = text(event_type), .internal = true, .change_count = 1, .changes = &change};
     assert_int_equal(gs_write_own(core, &write), 0);
-    assert_int_equal(gs_expiry_hide_rights(core, gs_cell_find(core, change.aggregate_type, change.aggregate_id)), 0);
+    gs_expiry_hide_rights(core, gs_cell_find(core, change.aggregate_type, change.aggregate_id));
     sim_node_step(world, &world->nodes[node], &(struct gs_core_event){.type = GS_CORE_TICK});
     sim_run(world, 20);
 }

@@ -19,7 +19,7 @@ enum sim_option {
     SIM_OPTION_CLOSED = 1 << 7,    /* nodes also dial an address at which nothing listens (dials.h) */
     SIM_OPTION_STANDBYS = 1 << 8,  /* standbys take over in most regions (standbys.h) */
     SIM_OPTION_DRAINS = 1 << 9,    /* an operator drains and recalls regions (drains.h) */
-    SIM_OPTION_SHARING = 1 << 10,  /* remote batches share commits, as with PostgreSQL; never drawn */
+    SIM_OPTION_SHARING = 1 << 10,  /* commits and pushes carry runs of events (beat.h); never drawn */
     SIM_OPTION_STRICT = 1 << 11,   /* never drawn: the run tolerates no expected failure */
     SIM_OPTION_STAGED = 1 << 12,   /* one region is isolated from the start, as in a staged launch (launches.c) */
     SIM_OPTION_DATABASE = 1 << 13, /* never drawn: regions without standbys have a database server too (witness.c) */

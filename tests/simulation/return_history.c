@@ -287,8 +287,8 @@ struct gs_command *sim_step_command(const struct sim_step *step) {
     }
     const struct gs_erasure_record erasure = {changes->aggregate_type, changes->aggregate_id, .reason = text("test"),
                                               .by = text("operator"), .at_ms = 1};
-    if (step->kind == SIM_STEP_ERASE && gs_erasure_write(&erasure, arena, write) != 0) {
-        abort();
+    if (step->kind == SIM_STEP_ERASE) {
+        gs_erasure_write(&erasure, arena, write);
     }
     write->actor = sim_copy_text(arena, actor);
     write->idempotency.present = step->kind == SIM_STEP_OPS;

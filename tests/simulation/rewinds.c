@@ -156,7 +156,7 @@ static bool follows_only_rights(struct gs_history_reader *reader, const struct g
     return follows;
 }
 
-/* The plan may give up for such an aggregate ("Lost history" in docs/anomalies.md). Its state at the rewind point need
+/* The plan may give up for such an aggregate ("Lost history" in anomalies.md). Its state at the rewind point need
  * not be in any checkpoint. */
 static bool any_follows_only_rights(const struct sim_disk *disk, struct gs_history_reader *reader, uint64_t position) {
     bool any = false;

@@ -181,7 +181,7 @@ static bool install(struct sim_world *world, struct sim_node *node, const struct
     }
     gs_core_take_staged(node->core, &staged);
     disk->base = (struct gs_base){.cluster = world->cluster, .position = disk->count, .clock = install->clock};
-    (void)gs_vector_copy(&disk->base.heads, &install->heads);
+    gs_vector_copy(&disk->base.heads, &install->heads);
     (void)gs_base_raise_floor(&disk->base, GS_FLOOR_OTHERS, disk->count);
     disk->keeps = disk->keeps != NULL ? disk->keeps : calloc(SIM_KEEPS_MAX, sizeof *disk->keeps);
     disk->keeps[0] = make_keep(node, &staged, &besides, disk->count);

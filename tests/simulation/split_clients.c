@@ -130,7 +130,7 @@ static struct gs_command *new_erasure(const struct sim_game_call *call) {
     struct gs_write *write = NULL;
     struct gs_write_change *changes = NULL;
     struct gs_command *command = new_write(1, &write, &changes);
-    assert_int_equal(gs_erasure_write(&record, &command->arena, write), 0);
+    gs_erasure_write(&record, &command->arena, write);
     return command;
 }
 

@@ -62,7 +62,7 @@ static void deliver(void *context, const gs_origin *origin, const struct gs_even
     if (reading->left == 0 || gs_reach_has(reading->position, origin, event->seq)) {
         return;
     }
-    assert_int_equal(gs_reach_pass(reading->position, origin, event->seq), 0);
+    gs_reach_pass(reading->position, origin, event->seq);
     const uint32_t player = find_player(event);
     if (player < SIM_PLAYERS && gs_event_is_owned(reading->shard, event)) {
         struct sim_feed_origin *known = obtain(reading, origin, event->seq);

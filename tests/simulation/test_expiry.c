@@ -3,9 +3,13 @@
  * with regions that delete without an announcement and restore afterward, as earlier releases did.
  *
  * usage: test_expiry [WORLDS [FIRST_SEED]] */
+#include "node/base/items.h"
 #include "node/core/closing/closing.h"
+#include "node/core/peers/members.h"
 #include "node/core/storage.h"
+#include "node/core/write/write.h"
 #include "node/model/event_types.h"
+#include "node/model/internal_types.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/drains.h"
 #include "tests/simulation/homes.h"
@@ -236,6 +240,31 @@ static void test_an_id_is_not_reused_before_the_deletion(void **state) {
     sim_sessions_isolate(world, B, false);
     accept_write(world, C, add);
     assert_settles_to(world, "{'n':1}");
+    assert_int_equal(count_deletions(world, A), 1);
+}
+
+/* The merge can still bring a renewal. Only its declaration is real here, and the region retracts that afterward. */
+static void test_a_region_with_a_paused_merge_acknowledges_no_expiry(void **state) {
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    struct gs_core *merging = world->nodes[B].core;
+    char id[GS_MEMBER_ID_SIZE];
+    const struct gs_slice name = gs_characters_of(GS_MERGING_FIELD);
+    const struct gs_op op = {.kind = GS_OP_SET, .path = {1, &name}, .value = gs_slice_make("\xc3", 1)};
+    const struct gs_write_change change = {.aggregate_type = gs_characters_of(GS_MEMBER_TYPE),
+                                           .aggregate_id = gs_member_id(&merging->config.keys.public_key, id),
+                                           .kind = GS_WRITE_OPS,
+                                           .ops = &op,
+                                           .op_count = 1};
+    const struct gs_write write = {.event_type = gs_characters_of(GS_MERGE_PENDING_EVENT_TYPE),
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
+    assert_int_equal(gs_write_own(merging, &write), 0);
+    run_to(world, at_ms + 20000);
+    assert_int_equal(count_deletions(world, A), 0);
+    merging->expiries->acks.must_retract = true;
+    assert_settles_to(world, "");
     assert_int_equal(count_deletions(world, A), 1);
 }
 
@@ -939,6 +968,7 @@ int main(int argc, char **argv) {
         IN_BOTH_STYLES(test_it_is_gone_before_the_deletion_arrives),
         WARM_AND_COLD(test_a_late_write_is_never_seen),
         WARM_AND_COLD(test_an_id_is_not_reused_before_the_deletion),
+        WARM_AND_COLD(test_a_region_with_a_paused_merge_acknowledges_no_expiry),
         IN_BOTH_STYLES(test_a_write_that_did_not_know_the_time),
         WARM_AND_COLD(test_a_write_ends_with_a_time_that_was_brought_forward),
         IN_BOTH_STYLES(test_a_concurrent_postponement_stays),

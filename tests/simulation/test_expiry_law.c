@@ -7,7 +7,7 @@
 #include "node/core/check.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
-#include "node/core/forks/merge.h"
+#include "node/core/merge/merge.h"
 #include "node/core/replica.h"
 #include "tests/simulation/checks.h"
 #include "tests/simulation/deposits.h"

@@ -104,7 +104,7 @@ static void erase_account(struct run *run, uint32_t node) {
         .type = text(ACCOUNT), .id = text(account->id), .reason = text("test"), .by = text("operator"), .at_ms = 1};
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
-    (void)gs_erasure_write(&record, &command->arena, write);
+    gs_erasure_write(&record, &command->arena, write);
     command->request.write.writes = write;
     command->request.write.count = 1;
     command->owner = (void *)&run->world.asked;

@@ -14,9 +14,9 @@
  * merged change of SIM_EXPIRING. If the seed selects retention, the victim truncates its log before the cut. */
 #include "node/core/closing/closing.h"
 #include "node/core/closing/suspension.h"
-#include "node/core/forks/merge.h"
-#include "node/core/forks/private.h"
 #include "node/core/home/home.h"
+#include "node/core/merge/merge.h"
+#include "node/core/merge/private.h"
 #include "node/core/replica.h"
 #include "node/core/state/erasure.h"
 #include "node/core/state/expiry_acks.h"
@@ -75,7 +75,7 @@ struct run {
     uint32_t offered; /* the options that the seed may draw */
     bool suspends;
     bool is_incomparable; /* only this run had to reject an `expire`, because no peer knew the new incarnation */
-    /* A bit for each target on which the law does not hold (docs/anomalies.md, "Suspensions"), now and after each
+    /* A bit for each target on which the law does not hold (anomalies.md, "Suspensions"), now and after each
      * episode. */
     unsigned exempt, *exempt_after;
     struct sim_rng rng; /* for the faults that both runs have */
@@ -282,7 +282,7 @@ static bool is_suspended(struct run *run) {
 
 static bool is_merging(struct run *run) {
     const struct gs_core *core = core_of(run, SIM_VICTIM);
-    return is_settled(run) || (core != NULL && core->import->merge.plan != NULL);
+    return is_settled(run) || (core != NULL && core->merge->plan != NULL);
 }
 
 static bool has_cut(struct run *run) {

@@ -3,7 +3,8 @@
 #include "node/core/closing/lease.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/forks/fork_import.h"
-#include "node/core/forks/private.h"
+#include "node/core/forks/removed_events.h"
+#include "node/core/merge/private.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/bootstrap.h"
 #include "node/core/state/idempotency.h"
@@ -426,9 +427,9 @@ static void test_a_region_that_is_cut_off_during_its_merge_accepts_writes(void *
     order(world);
     AWAIT(world, gs_closing_find(core_of(world, HEIR), &core_of(world, VICTIM)->origins.self->origin) != NULL)
     sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
-    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->import->merge.plan != NULL)
+    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->merge->plan != NULL)
     sim_suspensions_fail(world, VICTIM, SIM_ISOLATED);
-    AWAIT(world, core_of(world, VICTIM)->import->merge.is_paused)
+    AWAIT(world, core_of(world, VICTIM)->merge->is_paused)
     const gs_origin paused = core_of(world, VICTIM)->origins.self->origin;
     sim_suspensions_pass(world, PATIENCE_MS);
     (void)write_at(world, VICTIM, SIM_PLAY_DEPOSIT);
@@ -458,12 +459,12 @@ static struct gs_core *return_without_keys(struct sim_world *world) {
     order(world);
     AWAIT(world, gs_closing_find(core_of(world, HEIR), &core_of(world, VICTIM)->origins.self->origin) != NULL)
     sim_suspensions_recover(world, VICTIM, SIM_SAME_DISK);
-    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->import->merge.plan != NULL)
+    AWAIT(world, core_of(world, VICTIM) != NULL && core_of(world, VICTIM)->merge->plan != NULL)
     struct gs_core *core = core_of(world, VICTIM);
     core->config.key_files = &unreadable_keys;
     sim_suspensions_pass(world, SILENT_MS);
     assert_int_equal(core->import->untried, 1);
-    assert_true(core->import->merge.is_acknowledged);
+    assert_true(core->merge->is_acknowledged);
     return core;
 }
 
@@ -471,7 +472,7 @@ static void test_a_merge_waits_for_unreadable_keys(void **state) {
     struct sim_world *world = *state;
     struct gs_core *core = return_without_keys(world);
     core->config.key_files = NULL;
-    AWAIT(world, !core->import->merge.is_pending)
+    AWAIT(world, !core->merge->is_pending)
     assert_int_equal(core->import->done, 1);
     finish(world);
 }
@@ -480,7 +481,7 @@ static void test_a_write_whose_key_stays_unreadable_is_listed(void **state) {
     struct sim_world *world = *state;
     struct gs_core *core = return_without_keys(world);
     sim_suspensions_pass(world, UINT64_C(3) * PATIENCE_MS);
-    AWAIT(world, !core->import->merge.is_pending)
+    AWAIT(world, !core->merge->is_pending)
     assert_int_equal(core->import->refused, 1);
 }
 

@@ -139,7 +139,8 @@ static int set_base(void *context, const struct gs_base *base) {
     struct cutting *cutting = context;
     struct sim_disk *disk = &cutting->node->disk;
     disk->safe_keeps = disk->keep_count; /* synced with it */
-    return gs_base_copy(&disk->base, base);
+    gs_base_copy(&disk->base, base);
+    return 0;
 }
 
 static int carry_out(struct sim_world *world, struct sim_node *node, struct gs_truncated *ret_truncated) {
@@ -161,7 +162,10 @@ static int carry_out(struct sim_world *world, struct sim_node *node, struct gs_t
     gs_arena_close(&cutting.arena);
     gs_truncation_free(node->pending_truncation);
     node->pending_truncation = NULL;
-    return error == 0 ? gs_truncated_describe(&node->disk.base, ret_truncated) : error;
+    if (error == 0) {
+        gs_truncated_describe(&node->disk.base, ret_truncated);
+    }
+    return error;
 }
 
 void sim_truncate_done(struct sim_world *world, struct sim_node *node) {

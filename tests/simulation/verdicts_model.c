@@ -1,4 +1,4 @@
-/* The model of verdicts, written from docs/rules.md with plain integers. It shares no code with the judge.
+/* The model of verdicts, written from docs/guides/rules.md with plain integers. It shares no code with the judge.
  *
  *   verdict    each change that breaks a rule has exactly one verdict, and no other change has one
  *   undone     an event is compensated at most once, and only together with its verdicts; while too many earlier events
@@ -77,7 +77,7 @@ static void add_batch(struct model *model, const struct sim_record *record) {
     struct gs_event *events = sim_record_decode(record, &model->arena, &head);
     for (uint32_t i = model->count; i-- > 0;) {
         if (gs_origin_equal(&model->events[i].origin, &head.origin)) {
-            (void)gs_vector_copy(&seen, &model->events[i].seen);
+            gs_vector_copy(&seen, &model->events[i].seen);
             break;
         }
     }
@@ -93,7 +93,7 @@ static void add_batch(struct model *model, const struct sim_record *record) {
         }
         model->events[model->count] =
             (struct logged){.event = &events[i], .origin = head.origin, .incarnation = head.incarnation};
-        (void)gs_vector_copy(&model->events[model->count++].seen, &seen);
+        gs_vector_copy(&model->events[model->count++].seen, &seen);
     }
     gs_vector_close(&seen);
 }

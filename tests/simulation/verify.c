@@ -82,8 +82,8 @@ void sim_rebuild(struct sim_world *world, struct sim_node *node, const struct gs
     event.precedes_erasure = rebuild->precedes_erasure;
     event.failed = rebuild->has_cut; /* borrowed to say so */
     gs_buffer_append(&event.bytes, rebuild->name, strlen(rebuild->name));
-    if (rebuild->has_cut && gs_vector_copy(&event.vector, &rebuild->cut) != 0) {
-        sim_fail(world, "out of memory");
+    if (rebuild->has_cut) {
+        gs_vector_copy(&event.vector, &rebuild->cut);
     }
     if (rebuild->kept_version != 0) {
         const struct making making = make(world, node, &event);
@@ -290,7 +290,7 @@ void sim_check_repair(struct sim_world *world) {
     }
     /* Only the state is damaged. Its size, its index entries and whether it is listed must match the new state. */
     gs_cell_account(damaged->core, cell);
-    (void)gs_cell_relist(damaged->core, cell);
+    gs_cell_relist(damaged->core, cell);
     world->flipped = true;
     sim_judged(world, SIM_CHECK_REPAIR);
     damaged->core->digest->looked[0].changes = damaged->core->digest->changes; /* as if all had been written long ago */

@@ -110,9 +110,7 @@ static void check_kept(struct sim_world *world, uint32_t node, const struct gs_v
 
 void sim_workers_check(struct sim_world *world) {
     struct gs_vector final = {0};
-    if (gs_vector_copy(&final, &world->nodes[0].core->log.stored) != 0) {
-        abort();
-    }
+    gs_vector_copy(&final, &world->nodes[0].core->log.stored);
     for (uint32_t i = 0; i < world->plan.nodes; i++) {
         check_kept(world, i, &final);
     }

@@ -356,7 +356,8 @@ static void check_quiet(struct sim_world *world) {
         return;
     }
     run_until(world, world->now_ms + LAST_MS, false);
-    if (!world->failed && gs_vector_copy(&before, gs_core_stored(first->core)) == 0) {
+    if (!world->failed) {
+        gs_vector_copy(&before, gs_core_stored(first->core));
         run_until(world, world->now_ms + QUIET_MS, false);
     }
     if (!world->failed && (!sim_all_agree(world) || !gs_vector_equal(&before, gs_core_stored(first->core)))) {

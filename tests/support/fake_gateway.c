@@ -12,7 +12,7 @@
 #include "node/model/erasure.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/bans.h"
-#include "node/runtime/gateway/gateway_load.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
@@ -72,7 +72,7 @@ static void announce(struct gs_gateway *gateway) {
         gs_core_write_name(gateway->core, &heads[count].origin, heads[count].region, sizeof heads[count].region);
         gs_insight_feed_name(gateway->insight, &heads[count].origin, heads[count].region);
     }
-    (void)gs_causal_gate_announce(gateway->causal_gate, heads, count);
+    gs_causal_gate_announce(gateway->causal_gate, heads, count);
     announce_ends(gateway);
     gs_causal_gate_open(gateway->causal_gate);
     gs_news_tell(gateway->news);
@@ -82,9 +82,9 @@ static void announce(struct gs_gateway *gateway) {
 static int erase_subject(void *erased, struct gs_slice id, gs_hlc cutoff) {
     struct gs_actor_id actor;
     memcpy(actor.text, id.bytes, sizeof actor.text);
-    const int error = gs_erased_add_subject(erased, id, cutoff);
+    gs_erased_add_subject(erased, id, cutoff);
     gs_erased_report_removal(erased, actor, (struct gs_subject_removal){.completed = cutoff});
-    return error;
+    return 0;
 }
 
 /* Steps once and carries out what the core asks for, which may be another step: a commit is on disk at once. */
@@ -95,7 +95,7 @@ static int run(struct gs_gateway *gateway, struct gs_core_event event) {
         event.now_ms = clock_ms(CLOCK_REALTIME);
         event.mono_ms = clock_ms(CLOCK_MONOTONIC);
         error = gs_core_step(gateway->core, &event, &gateway->update);
-        (void)gs_erased_add(gs_gateway_erased(gateway), gateway->update.erased, gateway->update.erased_count, false);
+        gs_erased_add(gs_gateway_erased(gateway), gateway->update.erased, gateway->update.erased_count, false);
         (void)gs_core_visit_erased_subjects(gateway->core, &gateway->update, erase_subject, gs_gateway_erased(gateway));
         gs_bans_follow(gateway->bans, gateway->core, &gateway->update, event.type == GS_CORE_START, event.now_ms);
         gs_action_list_follow(gateway->actions, gateway->core, event.type == GS_CORE_START);
@@ -317,8 +317,8 @@ void gs_gateway_call(struct gs_gateway *gateway, struct gs_command *command) {
          (command->request.write.call != NULL || ignores_other_regions(&command->request.write.writes[0])))) {
         gateway->trust.count = 1;
     }
-    if (error == GS_ENOTSTORED && command->kind == GS_COMMAND_WRITE && gs_write_allocate_results(command) != 0) {
-        abort(); /* the core returns this error only with the results */
+    if (error == GS_ENOTSTORED && command->kind == GS_COMMAND_WRITE) {
+        gs_write_allocate_results(command);
     }
     if (error != 0) {
         command->error = error;

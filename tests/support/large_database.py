@@ -12,10 +12,12 @@ from typing import NamedTuple
 from support.cluster import Cluster, Node
 from support.players import succeed
 from support.postgres import Postgres
+from support.releases import ROOT
 from support.waits import wait_for_progress
 
 SETTINGS = {"shared_preload_libraries": "pg_stat_statements", "pg_stat_statements.track_planning": "on",
             "autovacuum": "off"}
+QUERIES = ROOT / "sql/QUERIES.md"
 OWN = ["steam:1", "steam:2", "steam:3"]  # the first is a prefix of every generated id
 FIRST = 4096  # the numbers of generated rows begin here
 DAYS, SESSION, STEP = 60, 1024, 1024 * 1024
@@ -154,6 +156,12 @@ class LargeDatabase:
         def search(query: str, count: int) -> Callable[[str], object]:
             return lambda _: self.search(query, count)
 
+        def manual(title: str) -> Callable[[str], object]:
+            query = QUERIES.read_text("utf-8").split("-- " + title)[1].split("\n", 1)[1].split(";")[0]
+            for old, new in ("'ada'", "'steam:105'"), ("trade.settled", "bought"), ("server-7", "game-7"):
+                query = query.replace(old, new)
+            return lambda _: self.sql(query)[19]
+
         end = text(self.start + DAYS * 86400 + 60)
         middle = self.start + self.sessions // 2 * DAYS * 1440 // self.sessions * 60
         work = {"export": self.export,
@@ -163,6 +171,7 @@ class LargeDatabase:
                 "since yesterday": search(f"kind=write&limit=1000&since={end}", 40 * len(OWN)),
                 "by subject, since yesterday": search(f"subject=game-1&since={end}", 0),
                 "in a past minute": search(f"since={text(middle)}&until={text(middle + 59)}&limit=100", 100)}
+        work |= {title: manual(title) for title in ("A player's history", "The last events", "A subject's requests")}
         work["erasure"] = self.erase
         self.play()
         costs = {name: Cost(*map(min, zip(*(self.cost(lambda: each(player)) for player in OWN))))

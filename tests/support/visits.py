@@ -1,6 +1,6 @@
 """Game servers that hold their players as docs/game-servers.md teaches, and the cases that count their gold.
 
-The requests come from the guide's own shell functions, and the retry loop from docs/api.md. A subclass of `Visits`
+The requests come from the guide's own shell functions, and the retry loop from api.md. A subclass of `Visits`
 supplies the HTTP client."""
 import concurrent.futures
 import contextlib
@@ -41,7 +41,7 @@ def find_one(pattern: str, text: str) -> str:
 SCHEMA = json.loads(find_one(r"/schema/hero --json '(.*?)'", GUIDE))
 FUNCTIONS = find_one(r"```sh\n(write\(\).*?)```", GUIDE)
 LOOP: dict[str, Any] = {}
-exec(find_one(r"```python\n(.*?)```", (DOCS / "api.md").read_text(encoding="utf-8")), LOOP)
+exec(find_one(r"```python\n(.*?)```", (DOCS / "guides/api.md").read_text(encoding="utf-8")), LOOP)
 
 
 def request_of(function: str, *arguments: str) -> tuple[Headers, Json]:

@@ -40,7 +40,8 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.normpath(os.path.join(HERE, "..", ".."))
 PYTHON_COLUMNS = 120
 # The analyzer looks at a third of the paths that it would take by itself: a file costs one second, not four.
-ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000"]
+ANALYZER = ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=75000",
+            "-D__builtin_c23_va_start=__builtin_va_start"]  # The analyzer does not recognize the va_start of C23.
 PROGRAMS = ("clang-tidy-22", "shellcheck", "flake8", "mypy", "luacheck", "npm")
 CHANGED_ANALYZED_MAX = 40  # This bounds the time of a run after a large change. The product's sources come first.
 FILES_PER_PROCESS = 40  # Without the analyzer, starting clang-tidy takes as long as checking a file.

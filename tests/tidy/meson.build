@@ -10,7 +10,7 @@ test('layers', python3, args: [files('layers.py'), core_lib, files('../../node/c
 # The size of the core's largest call cycle may only shrink.
 test('cycles', python3, args: [files('cycles.py'), core_lib, '21'], suite: 'tidy')
 # So may the number of the core's functions that the runtime calls.
-test('boundary', python3, args: [files('boundary.py'), runtime_lib, core_lib, '113'], suite: 'tidy')
+test('boundary', python3, args: [files('boundary.py'), runtime_lib, core_lib, '112'], suite: 'tidy')
 test('holes', python3, args: [files('holes.py'), meson.project_source_root()], suite: 'tidy')
 test('crdt_example', python3, suite: 'tidy',
   args: [files('example.py', '../../include/globalstate/README.md'), 'cc', crdt_lib,

@@ -95,7 +95,7 @@ def check_headlines(tree: Tree) -> Iterator[Finding]:
     """A figure stands on one page. A point of the README that links there may repeat it."""
     text = tree.text("README.md") if "README.md" in tree.present else ""
     for point in re.finditer(r"^- .*(?:\n  .*)*", text, re.M):
-        named_there = re.findall(r"\((docs/(?:limits|performance)\.md)\)", point[0])
+        named_there = re.findall(r"\((docs/reference/(?:limits|performance)\.md)\)", point[0])
         pages = [page for page in named_there if page in tree.present]
         known = {figure for page in pages for figure in FIGURE.findall(tree.text(page))}
         for figure in FIGURE.findall(LINK.sub("", point[0])) if pages else []:

@@ -16,13 +16,16 @@ RULES = {
         "node/history/log_sample.c", "node/runtime/recovery/store_look.c",
     ),
     r"gs_is_foreign|gs_event_is_owned|gs_event_has_foreign|gs_change_belongs_elsewhere": (
-        "node/history/verify.c", "node/insight/insight.c", "node/runtime/recovery/census.c",
+        "node/history/verify.c", "node/history/event_rows.c", "node/insight/insight.c",
+        "node/runtime/recovery/census.c",
         # These ask about a state, and not about an event.
         "node/runtime/jobs/pruner.c", "node/runtime/jobs/remover.c", "node/service/history/erasure.c",
         "node/service/history/rollback.c", "node/service/history/rollback_set.c", "node/service/history/holdings.c",
+        "node/backup/states.c",
     ),
     r"gs_erased_(?:has|hides_actor|hides_data|show_actor)": (
         "node/history/past_record.c", "node/history/erase.c", "node/history/subject_pass.c",
+        "node/history/event_rows.c",
         # These hide states, audit entries or totals.
         "node/history/rebuild.c", "node/history/seasons.c", "node/service/access/audit_erased.c",
         "node/service/admin/analytics.c", "node/service/history/erasure.c", "node/service/history/rollback_set.c",

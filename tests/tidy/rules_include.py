@@ -138,6 +138,9 @@ def exposes_core_state(path: str, target: str) -> bool:
     storage = "node/core/storage.h"
     is_private = target == storage or (target.startswith("node/core/") and target.endswith("/private.h"))
     is_owner = path.endswith(".c") and posixpath.dirname(path) == posixpath.dirname(target)
+    if target == "node/core/forks/removed_events.h":
+        is_private = True
+        is_owner = path.endswith(".c") and path.startswith(("node/core/forks/", "node/core/lost/", "node/core/merge/"))
     return is_private and not (is_owner or path == storage or path.startswith("tests/"))
 
 

@@ -21,7 +21,8 @@ def is_known(name):
 
 def documented():
     """The place of each name in the manual's table."""
-    section = (ROOT / "docs/operations.md").read_text().split("## What a region stores")[1].split("\n## ")[0]
+    page = (ROOT / "docs/operations/maintenance.md").read_text()
+    section = page.split("## What a region stores")[1].split("\n## ")[0]
     rows = [line.split(" | ") for line in section.splitlines() if line.startswith("| `")]
     return {name: row[1] for row in rows for name in re.findall(r"`([^`]+)`", row[0])}
 

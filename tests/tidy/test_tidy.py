@@ -105,12 +105,13 @@ class Docs(Sample):
 
     def test_a_headline_is_what_its_page_says(self):
         readme = """# It
-- 64 of 1,000. [Limits](docs/limits.md)
+- 64 of 1,000. [Limits](docs/reference/limits.md)
 - 65 of
-  64. [Limits](docs/limits.md)
+  64. [Limits](docs/reference/limits.md)
 - 7
 """
-        self.expect({"docs/limits.md": "# Limits\n1,000 of 64\n", "README.md": readme}, "README.md:3: headline")
+        files = {"docs/reference/limits.md": "# Limits\n1,000 of 64\n", "README.md": readme}
+        self.expect(files, "README.md:3: headline")
 
 
 class Includes(Sample):
@@ -201,7 +202,9 @@ class Folders(Sample):
     def test_private_state_of_the_core(self):
         self.include("node/core/home/good.c", "node/core/home/private.h")
         self.include("node/core/good.c", "node/core/storage.h")
+        self.include("node/core/merge/good.c", "node/core/forks/removed_events.h")
         for path, target in (("node/core/write/bad.c", "node/core/home/private.h"),
+                             ("node/core/write/bad.c", "node/core/forks/removed_events.h"),
                              ("node/core/write/bad.c", "node/core/storage.h"),
                              ("node/runtime/bad.c", "node/core/storage.h")):
             self.include(path, target, f"{path}:1: include")

@@ -59,10 +59,11 @@ unit_tests = [
   ['core_compact', files('test_core_compact.c'), [core_fixture]],
   ['core_yield', files('test_core_yield.c'), [core_fixture]],
   ['core_large', files('test_core_large.c'), [core_fixture]],
-  ['core_sharing', files('test_core_sharing.c'), [core_fixture, runtime]],
+  ['core_beat', files('test_core_beat.c'), [core_fixture]],
   ['core_keep', files('test_core_keep.c'), [core_fixture, store]],
   ['core_foreign', files('test_core_foreign.c'), [core_fixture]],
   ['ownership', files('test_ownership.c'), [core_fixture]],
+  ['map_places', files('test_map_places.c'), [crdt]],
   ['packer', files('test_packer.c'), [crdt]],
   ['text_edit', files('test_text_edit.c'), [crdt]],
   ['fingerprint', files('test_fingerprint.c'), [crdt]],
@@ -172,7 +173,6 @@ unit_tests = [
   ['cached_reader', files('test_cached_reader.c'), [service, runtime, core_fixture]],
   ['late_listeners', files('test_late_listeners.c'), [service, runtime, core_fixture]],
   ['rebuilder', files('test_rebuilder.c'), [runtime]],
-  ['pacing', files('test_pacing.c'), [runtime]],
   ['sql_states_job', files('test_sql_states_job.c'), [runtime]],
   ['recent', files('test_recent.c'), [service]],
   ['subscription_work', files('test_subscription_work.c'), [subscriptions]],
@@ -220,6 +220,6 @@ log_vectors = files('../data/log_vectors.json')
 test('log_vectors', executable('test_log_vectors', files('test_log_vectors.c'), dependencies: [cmocka, log_fixture], include_directories: root_include), args: log_vectors, suite: 'unit')
 test('log_vectors_model', python3, args: [files('../model/check_log_vectors.py'), log_vectors], suite: 'unit')
 
-# The check that docs/rules.md shows, and further examples.
+# The check that docs/guides/rules.md shows, and further examples.
 test('script_keys', executable('test_script_keys', files('test_script_keys.c'), dependencies: [script_state], include_directories: root_include), args: files('one_key_programs.lua'), suite: 'unit', timeout: 120)
-test('script_examples', executable('test_script_examples', files('test_script_examples.c'), dependencies: [cmocka, script_state], include_directories: root_include), args: files('../../docs/rules.md', 'script_examples.md'), suite: 'unit')
+test('script_examples', executable('test_script_examples', files('test_script_examples.c'), dependencies: [cmocka, script_state], include_directories: root_include), args: files('../../docs/guides/rules.md', 'script_examples.md'), suite: 'unit')

@@ -1,5 +1,4 @@
 /* Batches: what goes in comes out; a batch that was touched anywhere is refused. */
-#include "failing_memory.h"
 #include "log_fixture.h"
 
 #include <setjmp.h>
@@ -246,29 +245,6 @@ static void test_no_prefix_is_accepted(void **state) {
     sealed_close(&sealed);
 }
 
-static void test_decoding_without_memory(void **state) {
-    (void)state;
-    struct sealed sealed = seal(1);
-    uint32_t refusals = 0;
-    for (uint32_t nth = 1;; nth++) {
-        struct failing_memory failing = {.fail_at = nth};
-        struct gs_memory memory = failing_memory(&failing);
-        struct gs_arena arena = {.memory = &memory};
-        struct gs_event *events = NULL;
-        int error = gs_batch_decode(&sealed.head, &arena, &events);
-        gs_arena_close(&arena);
-        assert_int_equal(failing.live, 0);
-        if (error == 0) {
-            break;
-        }
-        assert_int_equal(error, GS_ENOMEM);
-        assert_null(events);
-        refusals++;
-    }
-    assert_true(refusals >= 2);
-    sealed_close(&sealed);
-}
-
 static void test_signature_of_another_key_or_kind(void **state) {
     (void)state;
     struct region eu = fixture_region(0);
@@ -363,7 +339,6 @@ int main(void) {
         cmocka_unit_test(test_no_flipped_bit_is_accepted),
         cmocka_unit_test(test_any_other_byte_in_the_body),
         cmocka_unit_test(test_no_prefix_is_accepted),
-        cmocka_unit_test(test_decoding_without_memory),
         cmocka_unit_test(test_signature_of_another_key_or_kind),
         cmocka_unit_test(test_chain),
         cmocka_unit_test(test_heads_that_are_refused),

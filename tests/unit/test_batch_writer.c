@@ -1,5 +1,4 @@
 /* The batch writer: caps, refusals, and that a failed call leaves no trace. */
-#include "failing_memory.h"
 #include "log_fixture.h"
 
 #include <setjmp.h>
@@ -226,13 +225,11 @@ static void test_origin_table_cap(void **state) {
     gs_batch_writer_close(&writer);
 }
 
-/* Refused events, and calls for which memory runs out, change nothing: the batch is the fixture's. */
+/* Refused events change nothing: the batch is the fixture's. */
 static void test_failures_leave_no_trace(void **state) {
     (void)state;
     struct fixture fixture;
-    struct failing_memory failing = {0};
-    struct gs_memory memory = failing_memory(&failing);
-    struct gs_batch_writer writer = {.events = {.memory = &memory}, .detached = {.memory = &memory}};
+    struct gs_batch_writer writer = {0};
     struct gs_buffer expected = {0};
     struct gs_buffer out = {0};
     gs_hash expected_hash;
@@ -240,33 +237,12 @@ static void test_failures_leave_no_trace(void **state) {
     fixture_init(&fixture);
     fixture_seal(0, &expected, &expected_hash);
     gs_batch_writer_begin(&writer, &fixture.eu.origin, 1);
-    uint32_t refusals = 0;
-    for (uint64_t nth = 1;; nth++) {
-        struct gs_event bad = *fixture_event(&fixture, 1);
-        bad.actor = fixture_text("\xff");
-        assert_int_equal(gs_batch_writer_add(&writer, &bad), GS_EINVAL);
-        failing.fail_at = failing.count + nth;
-        int error = gs_batch_writer_add(&writer, fixture_event(&fixture, 1));
-        failing.fail_at = 0;
-        if (error == 0) {
-            break;
-        }
-        assert_int_equal(error, GS_ENOMEM);
-        assert_int_equal(writer.count, 0);
-        assert_int_equal(writer.events.length, 0);
-        assert_int_equal(writer.events.failed, 0);
-        refusals++;
-    }
-    assert_true(refusals > 0);
-    /* What the record is appended to stays; a part of the record does not. */
-    out.memory = &memory;
-    gs_buffer_text(&out, "before");
-    failing.fail_at = failing.count + 1;
-    assert_int_equal(seal(&writer, &fixture.eu, &out, &hash), GS_ENOMEM);
-    assert_int_equal(writer.count, 1);
-    assert_int_equal(out.length, strlen("before"));
-    assert_int_equal(out.failed, 0);
-    out.length = 0;
+    struct gs_event bad = *fixture_event(&fixture, 1);
+    bad.actor = fixture_text("\xff");
+    assert_int_equal(gs_batch_writer_add(&writer, &bad), GS_EINVAL);
+    assert_int_equal(writer.count, 0);
+    assert_int_equal(writer.events.length, 0);
+    assert_int_equal(gs_batch_writer_add(&writer, fixture_event(&fixture, 1)), 0);
     assert_int_equal(seal(&writer, &fixture.eu, &out, &hash), 0);
     assert_int_equal(out.length, expected.length);
     assert_memory_equal(out.bytes, expected.bytes, out.length);

@@ -18,7 +18,7 @@ static int setup(void **state) {
     core_tick(fixture, 200);
     core_keep(fixture);
     fixture->base_position = fixture->disk_count;
-    assert_int_equal(gs_vector_copy(&fixture->base, gs_core_stored(fixture->core)), 0);
+    gs_vector_copy(&fixture->base, gs_core_stored(fixture->core));
     for (uint32_t i = 0; i < fixture->disk_count; i++) {
         gs_buffer_close(&fixture->disk[i]); /* gone: whoever reads one of them now fails */
     }
@@ -133,7 +133,7 @@ static void test_not_attested(void **state) {
     core_keep(other);
     assert_int_equal(try_start(other), 0);
     other->base_position = other->disk_count;
-    assert_int_equal(gs_vector_copy(&other->base, gs_core_stored(other->core)), 0);
+    gs_vector_copy(&other->base, gs_core_stored(other->core));
     assert_int_equal(try_start(other), GS_ECORRUPT);
     core_close(other);
     free(other);

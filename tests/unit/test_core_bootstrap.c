@@ -68,9 +68,9 @@ static void make_snapshot(struct world *world, uint32_t leaves) {
         int length = snprintf(name, sizeof world->names[i], "t/%u", i);
         struct gs_slice text = gs_slice_make(name, (size_t)length);
         assert_int_equal(gs_aggregate_encode(world->fixture.core->cells.empty, GS_ENCODE_FULL, &full), 0);
-        assert_int_equal(gs_digest_leaf_of(&world->tree, text, world->fixture.core->cells.empty, &hash), 0);
+        gs_digest_leaf_of(&world->tree, text, world->fixture.core->cells.empty, &hash);
         gs_digest_path path = gs_digest_path_of(world->tree.key, text);
-        assert_int_equal(gs_digest_tree_set(&world->tree, &path, text, &hash), 0);
+        gs_digest_tree_set(&world->tree, &path, text, &hash);
         gs_snapshot_write_leaf(text, 1, 7, gs_slice_make(full.bytes, full.length), &world->chunk);
         gs_buffer_close(&full);
     }
@@ -78,7 +78,7 @@ static void make_snapshot(struct world *world, uint32_t leaves) {
         .op = GS_SNAPSHOT_ROOT, .vector = {.heads = &world->head, .count = 1}, .bytes = 1000, .part_count = 1};
     gs_snapshot_parts_add(&world->root.parts, gs_slice_make("nothing that a start knows", 26));
     gs_digest_tree_root(&world->tree, &world->root.root, &world->root.leaves);
-    assert_int_equal(gs_snapshot_sign(&world->root, &world->fixture.config.cluster, &liar->keys, &world->root_hash), 0);
+    gs_snapshot_sign(&world->root, &world->fixture.config.cluster, &liar->keys, &world->root_hash);
 }
 
 static int open_world(void **state) {
@@ -178,9 +178,7 @@ static uint32_t begin_with_chunks(struct world *world) {
     struct gs_snapshot_children children = {0};
     struct gs_digest_entry entries[GS_DIGEST_FANOUT];
     root.bytes = 3 * GS_BOOTSTRAP_CHUNK_BYTES;
-    assert_int_equal(
-        gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, &world->root_hash),
-        0);
+    gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, &world->root_hash);
     say(world, LIAR, &root);
     assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_OPEN);
     gs_digest_tree_children(&world->tree, &(struct gs_digest_prefix){0}, entries);
@@ -307,7 +305,7 @@ static void test_endless_nodes(void **state) {
     struct gs_snapshot root = world->root;
     root.leaves = 1000000;
     root.bytes = 50;
-    assert_int_equal(gs_snapshot_sign(&root, &world->fixture.config.cluster, &liar->keys, NULL), 0);
+    gs_snapshot_sign(&root, &world->fixture.config.cluster, &liar->keys, NULL);
     say(world, LIAR, &root);
     assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_OPEN);
     struct gs_snapshot_children children = {.inner = UINT16_MAX};
@@ -323,8 +321,7 @@ static void test_too_many_leaves(void **state) {
     struct world *world = *state;
     struct gs_snapshot root = world->root;
     root.leaves = UINT64_C(1) << 40;
-    assert_int_equal(gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, NULL),
-                     0);
+    gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, NULL);
     say(world, LIAR, &root);
     assert_caught(world, "snapshot is malformed");
 }
@@ -375,8 +372,7 @@ static void test_the_first_chunk_is_small(void **state) {
     struct world *world = *state;
     struct gs_snapshot root = world->root;
     root.leaves = 1000;
-    assert_int_equal(gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, NULL),
-                     0);
+    gs_snapshot_sign(&root, &world->fixture.config.cluster, &world->fixture.authors[LIAR].keys, NULL);
     say(world, LIAR, &root);
     assert_int_equal(asked(world, LIAR), GS_SNAPSHOT_OPEN);
 }
@@ -404,7 +400,7 @@ static void test_contradicted(void **state) {
     const struct test_author *other = &world->fixture.authors[OTHER];
     struct gs_attestation attestation = {
         .key = other->keys.public_key, .vector = &word.vector, .root = word.root, .count = LEAVES};
-    assert_int_equal(gs_attestation_sign(&attestation, &world->fixture.config.cluster, &other->keys), 0);
+    gs_attestation_sign(&attestation, &world->fixture.config.cluster, &other->keys);
     memcpy(word.signature, attestation.signature, sizeof word.signature);
     second_says(world, &word);
     assert_caught(world, "a different state for the same events");

@@ -98,7 +98,6 @@ static void write_peer(const struct gs_core *core, const struct gs_trust_entry *
     struct gs_arena arena = {0};
     struct gs_report report = {.core = core, .arena = &arena};
     const struct gs_peer_report peer = gs_status_report_peer(&report, trusted);
-    assert_int_equal(report.error, 0);
     gs_render_peer(&peer, out);
     gs_arena_close(&arena);
 }

@@ -156,8 +156,7 @@ static void test_large_set(void **state) {
                        &change, &arena);
     const struct gs_cell *cell = gs_cell_find(fixture.core, text_of("t"), text_of("a"));
     fixture.core->indexes->value_count = 0;
-    assert_int_equal(gs_indexes_follow_delta(fixture.core, text_of("t"), text_of("a"), cell->aggregate, &change.delta),
-                     0);
+    gs_indexes_follow_delta(fixture.core, text_of("t"), text_of("a"), cell->aggregate, &change.delta);
     assert_int_equal(fixture.core->indexes->value_count, 0);
     gs_arena_close(&arena);
     core_close(&fixture);

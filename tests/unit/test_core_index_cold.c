@@ -509,7 +509,7 @@ static void test_a_request_passes_the_loads_of_an_index_build(void **state) {
     run->fixture.core->cold->under_way += 14;
     set_fields(run, schemas[0]);
     assert_int_equal(run->load_count, 2);
-    assert_int_equal(gs_cold_ask(run->fixture.core, gs_cell_find(run->fixture.core, text_of("t"), text_of("d"))), 0);
+    gs_cold_ask(run->fixture.core, gs_cell_find(run->fixture.core, text_of("t"), text_of("d")));
     tick(run, 20);
     assert_int_equal(run->load_count, 3);
     assert_string_equal(run->loads[2].id, "d");
@@ -523,7 +523,7 @@ static void test_a_request_passes_the_loads_of_an_index_build(void **state) {
 static void test_few_background_loads_follow_the_load_of_a_request(void **state) {
     (void)state;
     struct run *run = open_stored("{'/other':{'type':'register'}}");
-    assert_int_equal(gs_cold_ask(run->fixture.core, gs_cell_find(run->fixture.core, text_of("t"), text_of("d"))), 0);
+    gs_cold_ask(run->fixture.core, gs_cell_find(run->fixture.core, text_of("t"), text_of("d")));
     tick(run, 20);
     answer_load(run);
     run->fixture.core->cold->under_way += 1;

@@ -188,7 +188,7 @@ static void note_often(struct core_fixture *fixture, const struct gs_buffer *byt
     assert_int_equal(gs_batch_parse_head(record.batch.bytes, record.batch.length, &head), 0);
     struct gs_origin_state *writer = gs_registry_find(fixture->core, &fixture->authors[0].origin);
     for (head.first_seq = first; head.first_seq <= last; head.first_seq++) {
-        assert_int_equal(gs_witness_note(fixture->core, writer, &head), 0);
+        gs_witness_note(fixture->core, writer, &head);
         assert_true(writer->witness.count <= WITNESS_MAX);
     }
 }

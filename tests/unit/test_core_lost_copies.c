@@ -3,9 +3,9 @@
 
 #include "node/core/forks/cut.h"
 #include "node/core/forks/fork_import.h"
-#include "node/core/forks/lost_copies.h"
-#include "node/core/forks/repeat.h"
 #include "node/core/log/base.h"
+#include "node/core/lost/lost_copies.h"
+#include "node/core/lost/repeat.h"
 #include "node/core/peers/forms.h"
 #include "node/core/snapshot/giving.h"
 #include "node/core/state/idempotency.h"
@@ -106,7 +106,7 @@ static int exchange(struct core_fixture *from, struct core_fixture *to) {
 static void dismiss(struct core_fixture *fixture, uint64_t last_seq) {
     char origin[2 * GS_ORIGIN_SIZE + 1];
     sodium_bin2hex(origin, sizeof origin, fixture->authors[1].origin.bytes, GS_ORIGIN_SIZE);
-    assert_int_equal(gs_lost_copies_dismiss(fixture->core, gs_slice_make(origin, sizeof origin - 1), last_seq), 0);
+    gs_lost_copies_dismiss(fixture->core, gs_slice_make(origin, sizeof origin - 1), last_seq);
     core_tick(fixture, 0);
 }
 
@@ -175,7 +175,7 @@ static void test_saving_settled_events_does_not_write_their_records_again(void *
     const size_t stored = pair->list->length;
     for (uint32_t i = 0; i < EVENTS - 1; i++) {
         settle(&pair->returned, i);
-        assert_int_equal(gs_lost_copies_save(pair->returned.core), 0);
+        gs_lost_copies_save(pair->returned.core);
         core_tick(&pair->returned, 0);
         assert_int_equal(pair->list->length, stored); /* it would grow by the marks */
         assert_in_range(size_of(&pair->returned, GS_NOTE_LOST_MARKS), 1, 64);
@@ -204,7 +204,7 @@ static void test_a_list_of_settled_events_becomes_a_dismissal(void **state) {
 static bool doubts_snapshot(struct gs_core *core, uint64_t base_ms, uint64_t key_count) {
     struct gs_arena arena = {0};
     struct gs_repeat *repeat = NULL;
-    assert_int_equal(gs_base_restore(core, &(struct gs_vector){0}, 0, gs_hlc_from_ms(base_ms)), 0);
+    gs_base_restore(core, &(struct gs_vector){0}, 0, gs_hlc_from_ms(base_ms));
     gs_idempotency_continue_after(core, key_count);
     assert_int_equal(gs_repeat_plan(core, 0, &arena, &repeat), 0);
     const bool doubts = repeat->doubt != NULL && strstr(repeat->doubt, "snapshot") != NULL;

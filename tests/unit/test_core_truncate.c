@@ -173,7 +173,7 @@ static void test_a_peer_behind_the_base(void **state) {
     core_write(fixture, "a", "[{'op':'set','path':'/x','value':1}]");
     assert_non_null(wait_for(fixture));
     struct gs_truncated result = {.position = fixture->disk_count, .records = 1};
-    assert_int_equal(gs_vector_copy(&result.heads, gs_core_stored(fixture->core)), 0);
+    gs_vector_copy(&result.heads, gs_core_stored(fixture->core));
     answer(fixture, 0, &result);
     trust_author(fixture, true);
     core_link(fixture, 0, NULL, 0);

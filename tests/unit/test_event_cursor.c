@@ -51,7 +51,8 @@ static int read_origin_record(struct gs_history_reader *reader, const gs_origin 
 
 static int read_base(struct gs_history_reader *reader, struct gs_base *ret_base) {
     (void)reader;
-    return gs_base_copy(ret_base, &the.base);
+    gs_base_copy(ret_base, &the.base);
+    return 0;
 }
 
 /* Appends one record. Each word is an event, and each of its letters a hero that it changes. */
@@ -224,9 +225,9 @@ static void test_erasure_reaches_loaded_records(void **state) {
         struct gs_event_cursor *cursor = cursors[i % 2];
         const bool is_erased = i >= 2;
         if (i == 2) {
-            assert_int_equal(gs_erased_add(the.reader->erased, &name, 1, false), 0);
+            gs_erased_add(the.reader->erased, &name, 1, false);
             const struct gs_actor_id ada = gs_actor_id(text_of("ada"));
-            assert_int_equal(gs_erased_add_subject(the.reader->erased, gs_actor_id_text(&ada), UINT64_MAX), 0);
+            gs_erased_add_subject(the.reader->erased, gs_actor_id_text(&ada), UINT64_MAX);
         }
         assert_int_equal(gs_event_cursor_seek(cursor, 1, 2), 0);
         assert_int_equal(cursor->event->changes[0].delta.count, 1);

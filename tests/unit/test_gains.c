@@ -28,7 +28,7 @@ static bool gain(struct gs_gains *gains, const char *actor, uint32_t id, int fie
     if (gs_gains_admit(gains, &schema, aggregate, source.actor, &delta, &problem) != 0) {
         return false;
     }
-    assert_int_equal(gs_gains_note(gains, &schema, aggregate, source, &delta), 0);
+    gs_gains_note(gains, &schema, aggregate, source, &delta);
     return true;
 }
 

@@ -155,8 +155,8 @@ static void put(struct world *world, uint32_t number) {
             break;
         }
     }
-    assert_int_equal(gs_index_put(&world->index, id_of(number, id), values, count, &changed), 0);
-    assert_int_equal(gs_index_put(&world->index, id_of(number, id), values, count, &changed), 0);
+    gs_index_put(&world->index, id_of(number, id), values, count, &changed);
+    gs_index_put(&world->index, id_of(number, id), values, count, &changed);
     assert_false(changed);
 }
 
@@ -287,7 +287,7 @@ static void ask(struct world *world, struct asked *asked, bool meanwhile) {
     uint32_t shown = 0;
     bool more = true;
     while (more) {
-        assert_int_equal(gs_index_scan_open(&scan, &world->index, &asked->query), 0);
+        gs_index_scan_open(&scan, &world->index, &asked->query);
         while (!gs_index_scan_run(&scan, meanwhile ? 1 + random_below(&world->random, 30) : UINT32_MAX)) {
             for (uint32_t i = random_below(&world->random, 4); i > 0; i--) {
                 change(world);
@@ -362,7 +362,7 @@ static void test_costs_what_the_fewest_cost(void **state) {
     }
     assert_true(fitting > 3);
     struct gs_index_scan scan;
-    assert_int_equal(gs_index_scan_open(&scan, &world.index, &query), 0);
+    gs_index_scan_open(&scan, &world.index, &query);
     assert_true(gs_index_scan_run(&scan, 2 * fitting + 2));
     assert_int_equal(scan.found_count, fitting);
     gs_index_scan_close(&scan);

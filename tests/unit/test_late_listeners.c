@@ -152,7 +152,7 @@ static int set_up(void **state) {
     assert_int_equal(gs_store_open("memory:", &fixture->store, &(struct gs_problem){0}), 0);
     fixture->gateway = gs_gateway_new(64 << 20, (const uint8_t[16]){1}, run_commands, fixture);
     assert_int_equal(gs_history_pool_attach(gs_gateway_history(fixture->gateway), fixture->store), 0);
-    assert_int_equal(gs_hub_open(&fixture->hub, fixture->gateway, "eu-west", count_wake), 0);
+    gs_hub_open(&fixture->hub, fixture->gateway, "eu-west", count_wake);
     cached_methods = fixture->hub.tail.reader->methods;
     fixture->counting = *cached_methods;
     fixture->counting.record = count_record;
@@ -165,8 +165,7 @@ static int set_up(void **state) {
         const int length = snprintf(
             text, sizeof text, "{\"subscribe\":{\"id\":\"q\",\"aggregates\":[{\"type\":\"t\",\"id\":\"p%u\"}]}}", i);
         fixture->clients[i] = gs_hub_join(&fixture->hub, &fixture->principal, NULL);
-        assert_int_equal(
-            gs_hub_receive(&fixture->hub, fixture->clients[i], gs_slice_make(text, (size_t)length), false, NULL), 0);
+        gs_hub_receive(&fixture->hub, fixture->clients[i], gs_slice_make(text, (size_t)length), false, NULL);
         (void)gs_hub_iterate(&fixture->hub);
         assert_non_null(strstr(receive(fixture, i), "\"snapshot\""));
         (void)gs_hub_iterate(&fixture->hub);
@@ -247,8 +246,7 @@ static void test_a_listener_of_several_aggregates_skips_without_the_store(void *
     static const char text[] =
         "{\"subscribe\":{\"id\":\"r\",\"aggregates\":[{\"type\":\"t\",\"id\":\"p4\"},{\"type\":\"t\",\"id\":\"p8\"}]}}";
     struct fixture *fixture = *state;
-    assert_int_equal(
-        gs_hub_receive(&fixture->hub, fixture->clients[0], gs_slice_make(text, sizeof text - 1), false, NULL), 0);
+    gs_hub_receive(&fixture->hub, fixture->clients[0], gs_slice_make(text, sizeof text - 1), false, NULL);
     assert_non_null(strstr(receive(fixture, 0), "\"snapshot\""));
     write_from(fixture, 4, 1, true);
     write_others(fixture, 600);
@@ -282,9 +280,7 @@ static void test_the_names_of_an_erased_actor_are_neither_sent_nor_kept(void **s
     const uint64_t position = fixture->hub.tail.position;
     assert_non_null(gs_journal_find(&fixture->hub.caches.journal, position)->events);
     const struct gs_actor_id id = gs_actor_id(gs_slice_make("client", 6));
-    assert_int_equal(
-        gs_erased_add_subject(gs_gateway_erased(fixture->gateway), gs_slice_make(id.text, sizeof id.text), UINT64_MAX),
-        0);
+    gs_erased_add_subject(gs_gateway_erased(fixture->gateway), gs_slice_make(id.text, sizeof id.text), UINT64_MAX);
     const char *message = receive(fixture, CLIENTS - 1);
     assert_non_null(strstr(message, "\"actor\":"));
     assert_null(strstr(message, "\"client\""));

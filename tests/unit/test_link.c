@@ -307,54 +307,6 @@ static void memory_follows_bytes_and_not_claims(void **state) {
     gs_buffer_close(&to_bob);
 }
 
-static int talk_with_failing_memory(struct failing_memory *failing) {
-    struct gs_memory memory = failing_memory(failing);
-    struct gs_link_config config = {.role = GS_LINK_RESPONDER,
-                                    .keys = &fixture.keys[BOB],
-                                    .trust = &fixture.trust,
-                                    .cluster = fixture.cluster,
-                                    .seed = {2},
-                                    .memory = &memory};
-    struct gs_buffer m1 = {.length = 0};
-    struct gs_buffer to_alice = {.memory = &memory};
-    struct gs_buffer to_bob = {.length = 0};
-    struct seen seen = {.messages = 0};
-    struct gs_link *bob = NULL;
-    struct gs_link *alice = fixture_link(&fixture, GS_LINK_INITIATOR, ALICE, 1, &m1);
-    int error = gs_link_new(&config, &to_alice, &bob);
-    if (error == 0) {
-        error = feed_slowly(bob, m1.bytes, m1.length, &to_alice, &seen);
-    }
-    if (error == 0) {
-        assert_int_equal(feed(alice, to_alice.bytes, to_alice.length, &to_bob, &seen), 0);
-        assert_int_equal(gs_link_send(alice, "hello", 5, &to_bob), 0);
-        error = feed_slowly(bob, to_bob.bytes, to_bob.length, &to_alice, &seen);
-    }
-    if (error == 0) {
-        error = gs_link_send(bob, "hello", 5, &to_alice);
-    }
-    gs_link_free(bob);
-    gs_link_free(alice);
-    gs_buffer_close(&m1);
-    gs_buffer_close(&to_alice);
-    gs_buffer_close(&to_bob);
-    gs_buffer_close(&seen.last);
-    return error;
-}
-
-static void every_failing_allocation_is_reported(void **state) {
-    (void)state;
-    int error = GS_ENOMEM;
-    for (uint64_t n = 1; error != 0; n++) {
-        struct failing_memory failing = {.fail_at = n};
-        error = talk_with_failing_memory(&failing);
-        assert_true(error == 0 || error == GS_ENOMEM);
-        assert_int_equal(failing.live, 0);
-        assert_true(error == 0 || failing.count == n);
-        assert_true(n < 1000);
-    }
-}
-
 static void keys_are_renewed_on_the_way(void **state) {
     (void)state;
     struct session s;
@@ -417,7 +369,6 @@ int main(void) {
         cmocka_unit_test(our_own_frames_do_not_come_back),
         cmocka_unit_test(an_oversized_frame_is_refused_on_its_length),
         cmocka_unit_test(memory_follows_bytes_and_not_claims),
-        cmocka_unit_test(every_failing_allocation_is_reported),
         cmocka_unit_test(keys_are_renewed_on_the_way),
         cmocka_unit_test(revocation_ends_an_established_link),
         cmocka_unit_test(nothing_is_sent_before_the_link_is_established),

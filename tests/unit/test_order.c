@@ -29,7 +29,7 @@ static void begin(struct world *world) {
 }
 
 static void put(struct world *world, uint32_t name) {
-    assert_int_equal(gs_order_insert(&world->order, &world->entries[name]), 0);
+    gs_order_insert(&world->order, &world->entries[name]);
     world->there[name] = true;
 }
 

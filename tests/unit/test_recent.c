@@ -35,7 +35,8 @@ static void write_records(uint64_t seed) {
 }
 
 static int note_one(struct gs_recent *recent, struct gs_slice id, uint64_t position, uint64_t version) {
-    return gs_recent_note(recent, gs_recent_hash(recent, type, id), type, id, position, version);
+    gs_recent_note(recent, gs_recent_hash(recent, type, id), type, id, position, version);
+    return 0;
 }
 
 static void note(struct gs_recent *recent, int record) {

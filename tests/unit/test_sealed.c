@@ -1,5 +1,6 @@
 /* Sealed events: what the signed bytes reveal, which records a reader accepts, and what a removal leaves. */
 #include "gossip/joint.h"
+#include "gossip/peek.h"
 #include "gossip/sealed.h"
 #include "log_fixture.h"
 
@@ -160,6 +161,32 @@ static void the_signed_bytes_hold_only_salted_hashes(void **state) {
     assert_false(contains(slice_of(&again), event->changes[0].sealed, GS_HASH_SIZE));
     assert_false(contains(slice_of(&again), event->detached_hash.bytes, GS_HASH_SIZE));
     gs_buffer_close(&again);
+}
+
+static void one_event_is_attached_without_the_others(void **state) {
+    struct sample *sample = *state;
+    const struct gs_batch_seal_input input = {
+        .cluster = sample->region.cluster, .incarnation = sample->region.incarnation, .keys = &sample->region.keys};
+    struct gs_record record;
+    gs_hash hash;
+    gs_batch_writer_begin(&sample->writer, &sample->region.origin, 1);
+    for (uint32_t seq = 1; seq <= 3; seq++) {
+        sample->event.seq = sample->changes[0].delta.seq = seq;
+        sample->event.clock = sample->changes[0].delta.clock = FIXTURE_CLOCK + seq;
+        assert_int_equal(gs_batch_writer_add(&sample->writer, &sample->event), 0);
+    }
+    sample->record.length = 0;
+    assert_int_equal(gs_batch_seal(&sample->writer, &input, &sample->record, &hash), 0);
+    assert_int_equal(gs_record_parse(slice_of(&sample->record), &record), 0);
+    assert_int_equal(gs_batch_parse_head(record.batch.bytes, record.batch.length, &sample->head), 0);
+    for (uint32_t wanted = 0; wanted < 3; wanted++) {
+        assert_int_equal(gs_batch_decode(&sample->head, &sample->arena, &sample->events), 0);
+        assert_int_equal(gs_record_attach_event(&record, sample->events, 3, wanted), 0);
+        for (uint32_t i = 0; i < 3; i++) {
+            assert_int_equal(gs_events_are_readable(&sample->events[i], 1), i == wanted);
+        }
+        assert_memory_equal(sample->events[wanted].changes->delta.changes->value.bytes, name, strlen(name));
+    }
 }
 
 static void a_removal_leaves_the_other_changes_and_the_signature(void **state) {
@@ -338,6 +365,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(a_joint_part_must_not_be_missing, set_up_joint, tear_down),
         cmocka_unit_test_setup_teardown(no_byte_of_a_part_or_proof_can_be_changed, set_up_joint, tear_down),
         cmocka_unit_test_setup_teardown(the_data_of_an_actor_goes_without_the_changes, set_up_joint, tear_down),
+        cmocka_unit_test_setup_teardown(one_event_is_attached_without_the_others, set_up_joint, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -90,7 +90,7 @@ static void add(uint32_t number, uint64_t position, enum kind kind) {
     row.record.length = kind == ODD && number % 4 == 2 ? number % 3 * 20 : row.record.length;
     row.last_seq += kind == ODD && number % 4 == 3 ? 9 : 0;
     row.record.bytes = gs_arena_copy(&rows.arena, record.bytes, row.record.length);
-    assert_int_equal(gs_segment_add(&rows, &row), 0);
+    gs_segment_add(&rows, &row);
     gs_buffer_close(&record);
 }
 
@@ -201,7 +201,7 @@ static void test_lists_return(void **state) {
         assert_int_equal(gs_segment_decode_lists(slice_of(&bytes), LAST, &decoded), 0);
         assert_rows(&decoded, count);
         const struct gs_log_row row = {.position = 2 * count + 1, .record = gs_slice_make(list, 6 - count % 7)};
-        assert_int_equal(gs_segment_add(&rows, &row), 0);
+        gs_segment_add(&rows, &row);
         gs_buffer_close(&bytes);
     }
     gs_segment_close(&decoded);
@@ -220,8 +220,7 @@ static void test_bytes_that_look_like_headers_return(void **state) {
             random = random * 1664525 + 1013904223;
             text[at] = at / 40 % 2 == 0 || at % 40 > 35 ? alphabet[(random >> 16) % sizeof alphabet] : 'a';
         }
-        assert_int_equal(
-            gs_segment_add(&rows, &(struct gs_log_row){.position = i + 1, .record = gs_slice_make(text, length)}), 0);
+        gs_segment_add(&rows, &(struct gs_log_row){.position = i + 1, .record = gs_slice_make(text, length)});
     }
     assert_int_equal(gs_segment_encode_records(&rows, LAST, &bytes), 0);
     assert_int_equal(gs_segment_decode_records(slice_of(&bytes), LAST, LAST, &decoded), 0);

@@ -365,6 +365,21 @@ static void test_columns(void **state) {
                  "5|7|(\"6 $\" has a different currency than the first amount in the column)|");
 }
 
+static int check_fractions(const char *json) {
+    return gs_spelled_check_fractions(gs_slice_make(json, strlen(json)), NULL);
+}
+
+static void test_fractions(void **) {
+    assert_int_equal(check_fractions("[0.0,-0.50,100.00,1E+22,5e-324,0.30000000000000004,0.10000000000000001,true]"),
+                     0);
+    assert_int_equal(check_fractions("[9223372036854775807,\"\\\"0.12345678901234567890\"]"), 0);
+    assert_int_equal(check_fractions("[\"\\\\\",0.12345678901234567890]"), GS_EINVAL);
+    assert_int_equal(check_fractions("9007199254740993.0"), GS_EINVAL);
+    assert_int_equal(check_fractions("-90000000000000.09"), GS_EINVAL);
+    assert_int_equal(check_fractions("1e-400"), GS_EINVAL);
+    assert_int_equal(check_fractions("1e400"), GS_EINVAL);
+}
+
 static void check_id(struct gs_sheet_ids *ids, const char *text, const char *why) {
     struct gs_problem problem = {0};
     struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(text, strlen(text))};
@@ -389,7 +404,7 @@ static void test_ids(void **state) {
     struct gs_sheet_ids ids = {0};
     for (size_t i = 0; i < sizeof seen / sizeof seen[0]; i++) {
         struct gs_sheet_cell cell = {.kind = GS_SHEET_TYPED, .text = gs_slice_make(seen[i], strlen(seen[i]))};
-        assert_int_equal(gs_sheet_ids_see(&ids, &cell), 0);
+        gs_sheet_ids_see(&ids, &cell);
     }
     gs_sheet_ids_decide(&ids);
     check_id(&ids, "0012", NULL);
@@ -415,7 +430,7 @@ int main(void) {
         cmocka_unit_test(test_encodings),  cmocka_unit_test(test_objects),     cmocka_unit_test(test_long_file),
         cmocka_unit_test(test_every_edge), cmocka_unit_test(test_endless_row), cmocka_unit_test(test_numbers),
         cmocka_unit_test(test_dates),      cmocka_unit_test(test_columns),     cmocka_unit_test(test_garbled),
-        cmocka_unit_test(test_ids),
+        cmocka_unit_test(test_ids),        cmocka_unit_test(test_fractions),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

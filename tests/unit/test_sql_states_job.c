@@ -117,7 +117,7 @@ static void scan(unsigned pages, bool is_busy) {
     struct gs_core *core = (struct gs_core *)&stamp; /* only compared with NULL */
     const struct gs_sql_states_config config = {.core = &core, .types = "t", .interval_ms = 3600000};
     struct gs_sql_states *job = NULL;
-    assert_int_equal(gs_sql_states_start(&config, &job), 0);
+    gs_sql_states_start(&config, &job);
     gs_sql_states_attach(job);
     for (listed_count = written_count = 0; listed_count < pages * GS_STATE_PAGE_ROWS;) {
         assert_true(steps->prepare(job));

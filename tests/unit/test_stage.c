@@ -48,7 +48,7 @@ static void add_leaf(struct gs_buffer *out, uint32_t number, uint64_t version, s
         added->entry.key = gs_slice_make(memcpy(added->name, name, (size_t)length), (size_t)length);
         added->kept = (struct gs_keep_state){.version = version, .updated = 1000 + number};
         gs_hash16("gs-staged-v1", state.bytes, state.length, NULL, 0, added->checksum);
-        assert_int_equal(gs_table_insert(&staged.states, &added->entry), 0);
+        gs_table_insert(&staged.states, &added->entry);
     }
 }
 

@@ -272,7 +272,7 @@ static void erase(struct fixture *fixture, uint32_t number, uint32_t form) {
     char text[NAME_BYTES];
     struct gs_actor_id *id = &fixture->ids[fixture->id_count++];
     *id = gs_actor_id_from_name(name(number, form, text));
-    assert_int_equal(gs_erased_add_subject(fixture->erased, gs_actor_id_text(id), fixture->author.clock), 0);
+    gs_erased_add_subject(fixture->erased, gs_actor_id_text(id), fixture->author.clock);
     assert_true(unremoved(fixture) > 0);
 }
 
@@ -280,7 +280,7 @@ static struct gs_subject_pass begin_pass(const struct fixture *fixture) {
     struct gs_subject_pass pass = {
         .erased = fixture->erased, .finder = fixture->finder, .notes_directory = fixture->directory};
     for (uint32_t i = 0; i < fixture->id_count; i++) {
-        assert_int_equal(gs_subject_pass_add(&pass, gs_actor_id_text(&fixture->ids[i])), 0);
+        gs_subject_pass_add(&pass, gs_actor_id_text(&fixture->ids[i]));
     }
     rows_read = 0;
     return pass;
@@ -335,8 +335,7 @@ static void test_a_pass_costs_the_events_of_new_subjects(void **state) {
         assert_int_equal(run_pass(fixture), 1);
     }
     append(fixture, 60); /* a player returns, and is erased again */
-    assert_int_equal(gs_erased_add_subject(fixture->erased, gs_actor_id_text(&fixture->ids[0]), fixture->author.clock),
-                     0);
+    gs_erased_add_subject(fixture->erased, gs_actor_id_text(&fixture->ids[0]), fixture->author.clock);
     assert_true(unremoved(fixture) > 0);
     (void)run_pass(fixture);
 }
@@ -346,7 +345,7 @@ static void test_a_pass_covers_a_discarded_fork_branch(void **state) {
     struct gs_buffer note = {0}, expected = {0}, stored = {0};
     struct gs_trust_entry author = {.key = fixture->author.keys.public_key, .revoked = true};
     erase(fixture, 0, 0);
-    assert_int_equal(gs_erased_add_subject(fixture->erased, gs_actor_id_text(&fixture->ids[0]), UINT64_MAX / 2), 0);
+    gs_erased_add_subject(fixture->erased, gs_actor_id_text(&fixture->ids[0]), UINT64_MAX / 2);
     gs_cut_note_begin(RECORDS, &note);
     gs_cut_note_begin(RECORDS, &expected);
     for (uint32_t i = 0; i < RECORDS; i++) {

@@ -40,7 +40,7 @@ static void test_insert_new(void **state) {
             name->there = NULL;
             count--;
         } else {
-            assert_int_equal(gs_table_insert_new(&table, entry, &there), 0);
+            gs_table_insert_new(&table, entry, &there);
             assert_ptr_equal(there, name->there);
             count += there == NULL ? 1 : 0;
             name->there = there == NULL ? entry : there;
@@ -82,12 +82,12 @@ static void test_a_small_table_needs_no_hashing(void **state) {
     struct gs_table table = {0};
     struct gs_table_entry player = {.key = gs_slice_make("player", 6)};
     struct gs_table_entry prayer = {.key = gs_slice_make("prayer", 6)};
-    assert_int_equal(gs_table_insert(&table, &player), 0);
+    gs_table_insert(&table, &player);
     table.secret[0] = 1;
     assert_ptr_equal(gs_table_find(&table, player.key), &player);
     table.secret[0] = 0;
     assert_null(gs_table_find(&table, prayer.key));
-    assert_int_equal(gs_table_insert(&table, &prayer), 0);
+    gs_table_insert(&table, &prayer);
     assert_ptr_equal(gs_table_find(&table, player.key), &player);
     gs_table_remove(&table, &prayer);
     assert_null(gs_table_find(&table, prayer.key));

@@ -136,14 +136,14 @@ static void test_copy_is_independent(void **state) {
         set(&a, i, i + 1, 3);
     }
     set(&b, 500, 1, 1);
-    assert_int_equal(gs_vector_copy(&b, &a), 0);
+    gs_vector_copy(&b, &a);
     assert_true(gs_vector_equal(&a, &b));
     set(&a, 3, 100, 3);
     assert_false(gs_vector_equal(&a, &b));
-    assert_int_equal(gs_vector_copy(&a, &a), 0);
+    gs_vector_copy(&a, &a);
     assert_int_equal(a.count, 20);
     struct gs_vector empty = {0};
-    assert_int_equal(gs_vector_copy(&b, &empty), 0);
+    gs_vector_copy(&b, &empty);
     assert_int_equal(b.count, 0);
     gs_vector_close(&a);
     gs_vector_close(&b);

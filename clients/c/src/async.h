@@ -57,6 +57,8 @@ struct gs_link {
     uint32_t unanswered_pings;
     int64_t discovery; /* in the application's client, the id of the region's last discovery */
     int64_t asker;     /* the id of the call that last asked for the region's heir */
+    int64_t namer;     /* the id of the call that last asked for the region's name */
+    int64_t tested;    /* the id of the last connection during whose opening a call did so */
 };
 
 /* The event loop's state, which the application's client shares with its per-shard clients. */
@@ -149,14 +151,14 @@ void gs_calls_wake(struct gs_async *client);
 /* --- link.c --- */
 
 /* Opens the link's WebSocket or renews its bearer token if necessary. Returns 0 if the WebSocket can carry a request
- * now, GS_NEVER if the request must use HTTP, and otherwise the time until which the request may wait for the
- * WebSocket. */
+ * now, GS_NEVER if the request must use HTTP, and otherwise the time at which the opening or renewal counts as
+ * slow. */
 uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link);
 /* Sends `text` over the link's WebSocket, or a ping if `text` is empty. Takes ownership of the text's bytes, even on
  * failure. Returns 0 or GS_ENOMEM. */
 int gs_link_send(struct gs_async *client, struct gs_link *link, struct gs_text *text);
-/* Closes the link's WebSocket. If `failed` is true, the client avoids this WebSocket for a backoff period. If the
- * failed WebSocket was fully open, the client also avoids its region. */
+/* Closes the link's WebSocket. If `failed` is true, the client avoids this WebSocket for a backoff period, or its
+ * region if the WebSocket was fully open. */
 void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed);
 /* Handles a WebSocket message from the I/O thread. Returns false if it belongs to none of this client's current
  * WebSockets. */

@@ -28,6 +28,7 @@ struct call {
     uint64_t causal_serial, carried, carried_hash;
     uint64_t helps_with;       /* if not 0, the call only carries the causal token with this serial, in one attempt */
     uint64_t discovery_end_ms; /* the call waits for a discovery until this time at most */
+    uint64_t patience_ms;      /* the next attempt waits for a WebSocket until this time at most; 0 before it waits */
     char player[GS_CLIENT_PLAYER_ID_SIZE]; /* selects the shard of an action after a split, or is "" */
     bool fits_websocket, tries_once;
     bool is_own;      /* the library makes the call for a task of its own, so the call does not report lost writes */
@@ -128,7 +129,12 @@ static int send_by_http(struct gs_async *client, const struct call *call, const 
         gs_message_free(message);
         return GS_ENOMEM;
     }
+    const struct gs_retry *retry = &call->retry;
     message->endpoint = endpoint_of(client, call);
+    /* Long polls and shared questions do not queue. */
+    const bool polls = retry->is_polling || (retry->reads && strstr(call->request.path, "wait=") != NULL);
+    message->is_limited = !retry->asks_name && !retry->discovers && !(polls && retry->wait_ms > 0);
+    message->latest_ms = message->transfer.end_ms - exchange->timeout_ms / 5;
     gs_io_send(client->loop->io, message);
     return 0;
 }
@@ -269,6 +275,36 @@ static void ask_for_room(struct gs_async *client) {
     }
 }
 
+/* Applies the rules for an opening WebSocket and for the region's name, for which one call at a time asks. `ready_ms`
+ * is the result of gs_link_prepare. Returns the time until which the call has to wait, or 0. */
+static uint64_t await_link(struct gs_async *client, struct call *call, struct gs_link *link, uint64_t ready_ms) {
+    struct gs_retry *retry = &call->retry;
+    const uint64_t now = gs_system_ms();
+    call->patience_ms =
+        call->patience_ms != 0 || now >= retry->end_ms ? call->patience_ms : now + (retry->end_ms - now) / 4;
+    const bool waits = ready_ms != 0 && ready_ms != GS_NEVER && now < call->patience_ms;
+    const bool is_opening = waits && link->state != GS_LINK_OPEN;
+    const struct call *namer = (struct call *)gs_task_find(client, link->namer, &call_kind);
+    if (waits && now < ready_ms) {
+        return ready_ms < call->patience_ms ? ready_ms : call->patience_ms;
+    }
+    if (ready_ms != 0 && !retry->asks_heir && namer != NULL && namer->state == IN_FLIGHT && namer->retry.asks_name &&
+        namer->retry.region == retry->region) {
+        return now + ANSWER_POLL_MS;
+    }
+    if (is_opening && link->tested == link->id && !retry->asks_heir) {
+        return call->patience_ms;
+    }
+    gs_retry_name_region(retry);
+    if ((is_opening || retry->asks_name) && !retry->asks_heir && !retry->asks_room) {
+        retry->preparing = retry->asks_name = true;
+        link->namer = call->task.id;
+        link->tested = link->id;
+    }
+    call->patience_ms = retry->asks_name ? call->patience_ms : 0;
+    return 0;
+}
+
 /* Starts an attempt, or waits for its turn or the region's WebSocket. Runs no callback. Error: GS_ENOMEM. */
 static int attempt(struct gs_async *client, struct call *call) {
     if (!take_turn(client, call)) {
@@ -298,13 +334,12 @@ static int attempt(struct gs_async *client, struct call *call) {
     uint32_t timeout_ms = gs_retry_choose(&client->policy, &call->retry);
     struct gs_link *link = &client->links[call->retry.region - client->policy.regions];
     uint64_t ready_ms = call->fits_websocket ? gs_link_prepare(client, link) : GS_NEVER;
-    uint64_t now = gs_system_ms();
-    if (ready_ms > now && ready_ms != GS_NEVER && ready_ms + (ready_ms - now) < call->retry.end_ms) {
+    const uint64_t now = gs_system_ms(), due_ms = await_link(client, call, link, ready_ms);
+    if (due_ms != 0) {
         call->state = AWAITS_LINK;
-        gs_task_schedule(&call->task, ready_ms);
+        gs_task_schedule(&call->task, due_ms);
         return 0;
     }
-    gs_retry_name_region(&call->retry);
     const char *causal_token = choose_causal_token(client, call);
     call->carried_hash = call->carried != 0 ? gs_text_hash(causal_token, strlen(causal_token)) : 0;
     const struct gs_exchange exchange = {.url = call->retry.region->url.bytes,
@@ -446,6 +481,7 @@ void gs_call_receive_http(struct gs_async *root, struct gs_message *message) {
     if (message->transfer.sent == GS_SENT_RESPONDED) {
         handle_response(client, call);
     } else {
+        call->retry.region_handled = message->curl == NULL; /* the request has only waited in the queue */
         evaluate(client, call, message->transfer.sent);
     }
 }

@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-enum { INBOX_MAX = 16 << 20, HOST_CONNECTIONS_MAX = 64, IDLE_MS = 1000, PAUSE_MS = 5 };
+enum { INBOX_MAX = 16 << 20, HOST_CONNECTIONS_MAX = 64, IDLE_MS = 500, PAUSE_MS = 5 };
 
 /* libcurl limits connections by host, but a region's shards have the same host. Each endpoint therefore has its own
  * limit, so that a shard that does not respond cannot occupy all connections. A transfer waits here rather than in
@@ -29,7 +29,7 @@ struct gs_io {
     struct gs_messages results;
     struct curl_waitfd *waits;
     struct endpoint *endpoints;
-    size_t endpoint_count, shards;
+    size_t endpoint_count;
     struct gs_text ca_file;
     struct gs_http_pool pool;
 };
@@ -47,7 +47,7 @@ static struct gs_message **find(struct gs_io *io, int64_t id) {
 static struct gs_message *detach(struct gs_io *io, struct gs_message **link) {
     struct gs_message *message = *link;
     *link = message->next;
-    io->endpoints[message->endpoint].running -= message->kind == GS_MESSAGE_HTTP;
+    io->endpoints[message->endpoint].running -= message->is_limited;
     gs_websocket_free(message->websocket);
     if (message->curl != NULL) {
         curl_multi_remove_handle(io->multi, message->curl);
@@ -66,7 +66,7 @@ static void start(struct gs_io *io, struct gs_message *message) {
     struct gs_message **list = message->id < 0 ? &io->websockets : &io->transfers;
     message->next = *list;
     *list = message;
-    io->endpoints[message->endpoint].running += message->kind == GS_MESSAGE_HTTP;
+    io->endpoints[message->endpoint].running += message->is_limited;
     message->transfer.sent = GS_SENT_NOT;
     message->transfer.response_max = GS_MESSAGE_MAX;
     CURL *curl = message->curl = curl_easy_init();
@@ -96,14 +96,18 @@ static void start(struct gs_io *io, struct gs_message *message) {
 }
 
 static void start_waiting(struct gs_io *io) {
+    const uint64_t now = gs_system_ms();
     for (struct endpoint *endpoint = io->endpoints; endpoint < io->endpoints + io->endpoint_count; endpoint++) {
-        while (endpoint->waiting.first != NULL && endpoint->running < HOST_CONNECTIONS_MAX) {
-            struct gs_message *message = gs_messages_pop(&endpoint->waiting);
-            if (message->transfer.end_ms > gs_system_ms()) {
-                start(io, message);
-            } else {
+        struct gs_messages queue = {0};
+        gs_messages_move(&queue, &endpoint->waiting);
+        for (struct gs_message *message; (message = gs_messages_pop(&queue)) != NULL;) {
+            if (message->latest_ms < now) {
                 message->transfer.sent = GS_SENT_NOT;
                 gs_messages_push(&io->results, message);
+            } else if (endpoint->running < HOST_CONNECTIONS_MAX) {
+                start(io, message);
+            } else {
+                gs_messages_push(&endpoint->waiting, message);
             }
         }
     }
@@ -111,11 +115,11 @@ static void start_waiting(struct gs_io *io) {
 
 static void obey(struct gs_io *io, struct gs_message *message) {
     struct gs_messages *waiting = &io->endpoints[message->endpoint].waiting;
-    if (message->kind == GS_MESSAGE_HTTP) {
+    if (message->is_limited) {
         gs_messages_push(waiting, message);
         return;
     }
-    if (message->kind == GS_MESSAGE_OPEN) {
+    if (message->kind == GS_MESSAGE_OPEN || message->kind == GS_MESSAGE_HTTP) {
         start(io, message);
         return;
     }
@@ -180,8 +184,6 @@ static void deliver(struct gs_io *io) {
 static void *run(void *context) {
     struct gs_io *io = context;
     CURLM *multi = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? curl_multi_init() : NULL;
-    curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS,
-                      (long)((HOST_CONNECTIONS_MAX + 1) * (io->shards > 0 ? io->shards : 1)));
     curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, (long)((HOST_CONNECTIONS_MAX + 1) * io->endpoint_count));
     gs_thread_lock(io->thread);
     io->multi = multi;
@@ -231,7 +233,6 @@ struct gs_io *gs_io_new(size_t regions, size_t shards, const char *ca_file) {
     if (io == NULL) {
         return NULL;
     }
-    io->shards = shards;
     io->endpoint_count = regions * (shards > 0 ? shards : 1);
     io->endpoints = calloc(io->endpoint_count, sizeof *io->endpoints);
     io->waits = calloc(io->endpoint_count, sizeof *io->waits);

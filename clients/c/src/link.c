@@ -107,10 +107,7 @@ void gs_link_close(struct gs_async *client, struct gs_link *link, bool failed) {
         return;
     }
     if (failed) {
-        gs_region_suspend(&link->health, 0);
-    }
-    if (failed && link->state == GS_LINK_OPEN) {
-        gs_region_suspend(link->region, 0);
+        gs_region_suspend(link->state == GS_LINK_OPEN ? link->region : &link->health, 0);
     }
     gs_io_send(client->loop->io, link->abort);
     link->abort = NULL;
@@ -146,7 +143,8 @@ uint64_t gs_link_prepare(struct gs_async *client, struct gs_link *link) {
         open_link(client, link);
     }
     send_token(client, link);
-    if (link->state == GS_LINK_CLOSED || (link->state == GS_LINK_OPEN && client->loop->http_only)) {
+    if (link->state == GS_LINK_OPEN ? client->loop->http_only
+                                    : link->state == GS_LINK_CLOSED || link->health.failures > 0) {
         return GS_NEVER;
     }
     return link->state == GS_LINK_OPEN && !link->renewing ? 0 : link->busy_since_ms + CALLS_WAIT_MS;

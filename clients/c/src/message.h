@@ -26,6 +26,8 @@ struct gs_message {
     uint64_t at_ms; /* when the I/O thread delivered the message */
     /* The destination of the HTTP request to send or abort, numbered as shard * region count + region. */
     size_t endpoint;
+    bool is_limited;    /* the HTTP request counts against the endpoint's limit */
+    uint64_t latest_ms; /* the time at which such a request leaves the queue unsent */
     struct gs_transfer transfer;
     struct gs_client_response response;
     CURL *curl;                     /* Only the I/O thread uses `curl` and `websocket`. */

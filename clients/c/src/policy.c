@@ -45,11 +45,11 @@ int gs_policy_open(struct gs_policy *policy, const char *const *urls, uint32_t t
     while (urls != NULL && urls[count] != NULL) {
         count++;
     }
-    bool is_auto = shards == GS_CLIENT_SHARDS_AUTO;
-    shards = is_auto ? 0 : shards;
+    const bool asks_first = shards == GS_CLIENT_SHARDS_AUTO;
+    shards = asks_first ? 0 : shards;
     int error = shards <= GS_CLIENT_SHARDS_MAX ? initialize(policy, count, timeout_ms) : GS_EINVAL;
     policy->shared = policy;
-    policy->layout = (struct gs_layout){.is_auto = is_auto, .needs_discovery = is_auto};
+    policy->layout = (struct gs_layout){.is_auto = shards == 0, .needs_discovery = asks_first};
     policy->routing =
         (struct gs_routing){.count = shards, .routes = shards > 0, .rotation = (uint32_t)(policy->random >> 32)};
     for (size_t i = 0; i < count && error == 0; i++) {

@@ -12,6 +12,7 @@ namespace GlobalState
     /// </summary>
     internal sealed class Dispatcher : IDisposable
     {
+        private const int OpeningMs = 1000; // Then a call that waits for the WebSocket tests the region over HTTP.
         private const int QuestionMs = 2000; // The timeout of a question for an heir or for room.
         private const int AnswerMs = 1000; // For this time, an answer about the heir serves other calls.
         private const int FailedOverMs = 30000; // Suspends a region that the other regions cannot reach either.
@@ -397,26 +398,45 @@ namespace GlobalState
             {
                 return new Attempt(Outcome.NotApplied, error, false);
             }
+            if (await PrepareAsync(link, call, progress, cancel).ConfigureAwait(false) is Attempt unprepared)
+                return unprepared;
             List<CausalTokens.Entry> foreign = call.AsksName ? null : Causal.ForeignTo(link);
             Attempt failure = foreign == null || foreign.Count == 1 ? null
                 : await DeliverAsync(link, foreign, progress, cancel).ConfigureAwait(false);
-            if (failure == null && progress.TakesName)
-            {
-                if (!link.IsKnown) // The first response on a WebSocket has the name.
-                    await SocketAsync(link, call, progress, cancel).ConfigureAwait(false);
-                failure = link.IsKnown ? null : await AskNameAsync(link, progress, cancel).ConfigureAwait(false);
+            if (progress.TakesName)
                 call.RegionName = link.Name;
-            }
             return failure ??
                 await SendAsync(link, call, foreign?[foreign.Count - 1], progress, cancel).ConfigureAwait(false);
         }
 
-        // Returns null if the call can follow. A rejection has the name too.
-        private async Task<Attempt> AskNameAsync(Link link, Progress progress, CancellationToken cancel)
+        // Waits for the WebSocket and for the region's name. Returns null if the call can follow.
+        private async Task<Attempt> PrepareAsync(Link link, Call call, Progress progress, CancellationToken cancel)
+        {
+            Task opening = UsesSocket(call) ? link.Open(progress.Credential, progress.Context) : Task.CompletedTask;
+            long patience = Timing.Now + (Timing.Until(progress.Deadline) / 4), testsAt = Timing.Now + OpeningMs;
+            bool isOpen = await Timing.EndsBy(opening, Math.Min(testsAt, patience), cancel).ConfigureAwait(false);
+            if ((!isOpen && testsAt < patience) || (progress.TakesName && !link.IsKnown))
+            {
+                Task<Attempt> naming;
+                lock (gate)
+                    naming = link.Naming = link.Naming?.IsCompleted == false ? link.Naming
+                        : Task.Run(() => AskNameAsync(link, progress));
+                if (!await Timing.EndsBy(naming, progress.Deadline, cancel).ConfigureAwait(false))
+                    return Unsent(link);
+                if (await naming.ConfigureAwait(false) is Attempt failure)
+                    return failure;
+            }
+            await Timing.EndsBy(opening, patience, cancel).ConfigureAwait(false);
+            return null;
+        }
+
+        // Returns null if the calls can follow. A rejection has the name too.
+        private async Task<Attempt> AskNameAsync(Link link, Progress first)
         {
             Call probe = Call.Probe();
             probe.AsksName = true;
-            Attempt attempt = await SendAsync(link, probe, null, progress, cancel).ConfigureAwait(false);
+            var shared = new Progress(probe, Layout.Timeout) { Credential = first.Credential };
+            Attempt attempt = await SendAsync(link, probe, null, shared, Lifetime).ConfigureAwait(false);
             if (attempt.Outcome == Outcome.Uncertain)
                 return new Attempt(Outcome.NotApplied, attempt.Error, attempt.Suspends);
             if (attempt.Outcome == Outcome.NotApplied)
@@ -435,7 +455,7 @@ namespace GlobalState
             Task<Attempt[]> all = Task.WhenAll(foreign.Take(foreign.Count - 1).Select(
                 token => token.Deliver(link, entry => SendAsync(link, probe, entry, shared, Lifetime))));
             if (!await Timing.EndsBy(all, progress.Deadline, cancel).ConfigureAwait(false))
-                return new Attempt(Outcome.NotApplied, new TimeoutException($"{link.Region} did not respond."), false);
+                return Unsent(link);
             // A token without the scope state:read cannot make these requests, but may still write.
             Attempt failed = (await all.ConfigureAwait(false)).FirstOrDefault(
                 attempt => attempt.Error != null && attempt.Problem?.Status != 403);
@@ -444,17 +464,40 @@ namespace GlobalState
                 ? new Attempt(Outcome.NotApplied, failed.Error, failed.Suspends) : failed;
         }
 
-        private async Task<RequestSocket> SocketAsync(Link link, Call call, Progress progress, CancellationToken cancel)
-        {
-            return !Layout.UsesSockets || !call.IsSocketRoute || call.AsksName ? null : await link.SocketAsync(
-                progress.Credential, progress.Context, progress.Deadline, cancel).ConfigureAwait(false);
-        }
+        private bool UsesSocket(Call call) => Layout.UsesSockets && call.IsSocketRoute && !call.AsksName;
+
+        private static Attempt Unsent(Link link, bool suspends = false) =>
+            new Attempt(Outcome.NotApplied, new TimeoutException($"{link.Region} did not respond."), suspends);
 
         private async Task<Attempt> SendAsync(
             Link link, Call call, CausalTokens.Entry causal, Progress progress, CancellationToken cancel)
         {
             progress.WasCallSent = true;
-            RequestSocket socket = await SocketAsync(link, call, progress, cancel).ConfigureAwait(false);
+            RequestSocket socket = !UsesSocket(call) ? null
+                : await link.SocketAsync(progress.Credential, progress.Deadline, cancel).ConfigureAwait(false);
+            // Long polls and shared questions do not queue.
+            if (socket != null || call.AsksName || call.Discovers || (call.WaitMs > 0 &&
+                (call.IsWorkerCall || (call.IsRead && call.Target.Contains("wait=", StringComparison.Ordinal)))))
+                return await ExchangeAsync(link, socket, call, causal, progress, cancel).ConfigureAwait(false);
+            Attempt earlier = link.Failure;
+            if (!await link.Slots.WaitAsync(Timing.Until(progress.Deadline) / 5 * 4, cancel).ConfigureAwait(false))
+                return Unsent(link);
+            try
+            {
+                if (link.Failure != earlier)
+                    return Unsent(link, true);
+                Attempt attempt = await ExchangeAsync(link, null, call, causal, progress, cancel).ConfigureAwait(false);
+                return attempt.Suspends ? link.Failure = attempt : attempt;
+            }
+            finally
+            {
+                link.Slots.Release();
+            }
+        }
+
+        private async Task<Attempt> ExchangeAsync(Link link, RequestSocket socket,
+            Call call, CausalTokens.Entry causal, Progress progress, CancellationToken cancel)
+        {
             if (cancel.IsCancellationRequested || Lifetime.IsCancellationRequested)
                 return new Attempt(Outcome.NotApplied, new OperationCanceledException(), false);
             long deadline = Math.Min(Timing.Now + Attempt.TimeoutMs + call.WaitMs, progress.Deadline);

@@ -50,7 +50,7 @@ namespace GlobalState
             }
         }
 
-        /// <summary>The number of shards, or 1 without shards. With AutoShards, the number learned so far.</summary>
+        /// <summary>The number of shards that was given, or learned so far. It is 1 without shards.</summary>
         public int ShardCount => layout.Current.Length;
 
         /// <summary>Returns the player id for the sub claim of a player token.</summary>
@@ -85,7 +85,7 @@ namespace GlobalState
         public int ShardOf(string id) =>
             layout.Current[0].Routing.OfId(id ?? throw new ArgumentNullException(nameof(id)));
 
-        /// <summary>Returns ShardCount. With AutoShards, it first asks a region for the current number.</summary>
+        /// <summary>Returns ShardCount. Unless that is fixed, it first asks a region for the current number.</summary>
         public async Task<int> DiscoverShardsAsync(CancellationToken cancel = default)
         {
             if (layout.IsAuto)
@@ -189,8 +189,6 @@ namespace GlobalState
             CancellationToken cancel = default)
         {
             var call = new Call(method, path, body, options);
-            if (!layout.IsAuto && layout.Current[0] == layout.Root)
-                return own.RunAsync(call, cancel);
             if (call.Headers?.ContainsKey("Shard") == true)
                 throw new ArgumentException("Use client.Shard(0) instead of the header Shard.", nameof(options));
             if (call.Method == "POST")
@@ -253,7 +251,7 @@ namespace GlobalState
         private GlobalStateClient ClientOf(Dispatcher shard) =>
             clients.GetOrAdd(shard, dispatcher => new GlobalStateClient(this, dispatcher));
 
-        // With AutoShards, the dispatcher chooses the shard of each attempt.
+        // Without a fixed number of shards, the dispatcher chooses the shard of each attempt.
         private async Task<Response> RouteAsync(Call call, CancellationToken cancel)
         {
             Progress progress = own.Begin(call);

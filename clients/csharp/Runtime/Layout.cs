@@ -25,14 +25,15 @@ namespace GlobalState
         public Layout(ClientOptions options)
         {
             if (options.Shards < 0 || options.Shards > Routing.MaxShards)
-                throw new ArgumentException("Shards must be from 1 to 64, or 0 for no shards.", nameof(options));
+                throw new ArgumentException("Shards must be from 1 to 64, or 0 to learn the number.", nameof(options));
             if (options.AutoShards && options.Shards != 0)
                 throw new ArgumentException("Set either Shards or AutoShards.", nameof(options));
             if (options.Regions.Count == 0)
                 throw new ArgumentException("Add a region: new Region(\"https://eu.example\").", nameof(options));
             if (options.Timeout <= TimeSpan.Zero)
                 throw new ArgumentException("Timeout must be positive, such as 30 seconds.", nameof(options));
-            IsAuto = needsDiscovery = options.AutoShards;
+            IsAuto = options.Shards == 0;
+            needsDiscovery = options.AutoShards;
             Regions = options.Regions.ToArray();
             Timeout = options.Timeout;
             UsesSockets = options.WebSocketRequests;

@@ -18,14 +18,13 @@ namespace GlobalState
     /// <summary>One client's view of a region: its suspensions, and its WebSockets.</summary>
     internal sealed class Link
     {
-        private const int OpeningWaitMs = 1000;
+        private const int RenewalWaitMs = 1000;
         private readonly object gate = new object();
         private readonly Suspension reopening = new Suspension();
         private readonly List<LiveSocket> liveSockets = new List<LiveSocket>();
         private readonly AccessTokens tokens;
         private readonly CancellationToken lifetime;
-        private Task<RequestSocket> opening;
-        private long waitUntil;
+        private volatile Task<RequestSocket> opening;
         private volatile bool isKnown;
 
         public Link(
@@ -56,6 +55,15 @@ namespace GlobalState
         /// <summary>The latest question for this region's heir. The dispatcher's lock protects it.</summary>
         public Task<HeirAnswer> Question { get; set; }
 
+        /// <summary>The latest request for this region's name. The dispatcher's lock protects it.</summary>
+        public Task<Attempt> Naming { get; set; }
+
+        /// <summary>Limits the HTTP attempts in progress (specification, rule 1.7).</summary>
+        public SemaphoreSlim Slots { get; } = new SemaphoreSlim(64);
+
+        /// <summary>The latest HTTP attempt that failed in a way that suspends the region.</summary>
+        public Attempt Failure { get; set; }
+
         public Suspension LiveQueries { get; } = new Suspension();
 
         /// <summary>Records the Idempotency-Region of a response. Null changes no name.</summary>
@@ -80,32 +88,27 @@ namespace GlobalState
             return best;
         }
 
-        /// <summary>Returns a WebSocket that has accepted the token, or null if the attempt must use HTTP.</summary>
-        public async Task<RequestSocket> SocketAsync(
-            Credential credential, SynchronizationContext context, long deadline, CancellationToken cancel)
+        /// <summary>Opens the WebSocket if necessary. The task has ended unless calls should wait for it.</summary>
+        public Task Open(Credential credential, SynchronizationContext context)
         {
-            Task<RequestSocket> task;
-            long until;
             lock (gate)
             {
-                if (opening == null || (opening.IsCompleted && opening.Result?.IsClosed != false))
-                {
-                    if (reopening.IsActive || Replacements.DelayMs > 0)
-                        return null;
-                    waitUntil = Timing.Now + OpeningWaitMs;
+                if ((opening == null || (opening.IsCompleted && opening.Result?.IsClosed != false)) &&
+                    !reopening.IsActive && Replacements.DelayMs == 0)
                     opening = OpenAsync(credential, context);
-                }
-                task = opening;
-                until = waitUntil;
+                return opening == null || reopening.End != 0 ? Task.CompletedTask : opening;
             }
-            // Half of the remaining time is reserved for HTTP.
-            long latest = Timing.Now + Math.Min(Timing.Until(deadline) / 2, OpeningWaitMs);
-            if (!task.IsCompleted && !await Timing.EndsBy(task, Math.Min(until, latest), cancel).ConfigureAwait(false))
-                return null;
-            RequestSocket socket = await task.ConfigureAwait(false);
+        }
+
+        /// <summary>Returns a WebSocket that has accepted the token, or null if the attempt must use HTTP.</summary>
+        public async Task<RequestSocket> SocketAsync(Credential credential, long deadline, CancellationToken cancel)
+        {
+            Task<RequestSocket> task = opening;
+            RequestSocket socket = task?.IsCompleted == true ? await task.ConfigureAwait(false) : null;
             if (socket == null)
                 return null;
             Task<bool> authorized = socket.AuthorizeAsync(credential);
+            long latest = Timing.Now + Math.Min(Timing.Until(deadline) / 2, RenewalWaitMs);
             bool ended = await Timing.EndsBy(authorized, latest, cancel).ConfigureAwait(false);
             return ended && await authorized.ConfigureAwait(false) ? socket : null;
         }

@@ -42,10 +42,10 @@ namespace GlobalState
         /// <summary>The regions, nearest first.</summary>
         public IList<Region> Regions { get; } = new List<Region>();
 
-        /// <summary>The deployment's number of shards, up to 64, or 0. The regions are then the routers.</summary>
+        /// <summary>Fixes the number of shards, up to 64. With 0, the client learns it, and follows splits.</summary>
         public int Shards { get; set; }
 
-        /// <summary>Learns the number of shards, if any, and follows splits. Shards must then be 0.</summary>
+        /// <summary>Asks for the number of shards before the first call. Shards must then be 0.</summary>
         public bool AutoShards { get; set; }
 
         public string AccessToken { get; set; }
@@ -102,6 +102,9 @@ namespace GlobalState
 
         /// <summary>Keeps the homes of a server's write, action or rollback in its region, if it succeeds.</summary>
         public CallOptions ClaimHome() => Header("Home", "claim");
+
+        /// <summary>Makes a score or an append also return a state above 64 KiB. It sets the header Prefer.</summary>
+        public CallOptions ReturnState() => Header("Prefer", "return=representation");
     }
 
     /// <summary>The settings of a worker.</summary>

@@ -50,7 +50,12 @@ namespace GlobalState
         public long Version => Document["version"].Int64OrZero();
 
         /// <summary>The fields of the aggregate. Json.Null if the response or change has no state.</summary>
-        public Json Value => Document["state"];
+        /// <exception cref="InvalidOperationException">StateOmitted is true.</exception>
+        public Json Value => !StateOmitted ? Document["state"] : throw new InvalidOperationException(
+            "The write succeeded, but omitted its large state. Use CallOptions.ReturnState().");
+
+        /// <summary>True if the write only scored or appended, and the state exceeds 64 KiB.</summary>
+        public bool StateOmitted => Document["stateOmitted"].IsTrue;
 
         /// <summary>The value for the header Base-Version or If-Match. Null in lists and live queries.</summary>
         public string ETag { get; }

@@ -155,6 +155,7 @@ export class Calls {
         const waits = [headers["Wait"], headers["Causal-Wait"], feedMs, pollMs];
         return {
             method, target, headers, body, reads, isAction, isWorker, signal, timeout,
+            isLongPoll: pollMs > 0 || (reads && Number(feedMs) > 0),
             follow: this.shards.follower(options.body),
             waitMs: Math.min(1e9, waits.reduce<number>((sum, wait) => sum + (Number(wait) || 0), 0)),
             idempotent: reads || isWorker || "Idempotency-Key" in headers || method === "PUT" || method === "DELETE",

@@ -74,8 +74,6 @@ interface Settings {
 }
 
 export class Connection {
-    /** The time at which the opening or the latest token renewal began. */
-    preparingSince = Date.now();
     readonly #closing = new AbortController();
     readonly #pending = new Map<number, { resolve(reply: Reply): void; reject(error: Error): void }>();
     readonly #awaited = new Set<"open" | "token" | "probe">(["open"]); // no request is sent until this is empty
@@ -265,7 +263,6 @@ export class Connection {
         this.#token = token;
         this.#renewing = true;
         this.#awaited.add("token");
-        this.preparingSince = Date.now();
         this.#prepared = new Promise((resolve) => (this.#resolvePrepared = resolve));
         this.#timers.deadline = setTimeout(() => this.#fail("does not respond"), CONNECT_MS);
         this.send({ token: token ?? "" });

@@ -43,8 +43,8 @@ export interface Options {
     fetch?: typeof globalThis.fetch;
     /** With "websocket", requests use the WebSocket where possible. That is the default unless `fetch` is given. */
     requests?: "websocket" | "http";
-    /** "auto" learns the number of shards, if any, and follows splits. A number fixes it. With shards, `regions` lists
-     * their routers. */
+    /** By default, the client learns the number of shards from responses, and follows splits. With "auto", it also asks
+     * before its first call. A number fixes it. With shards, `regions` lists their routers. */
     shards?: number | "auto" | undefined;
 }
 
@@ -106,12 +106,19 @@ export interface ActionReply<Result = unknown> {
 export interface ReturnOptions {
     /** JSON Pointers. The returned `state` contains only these fields. */
     fields?: string[];
-    /** With "return=minimal", the write returns null instead of the state. */
-    prefer?: "return=minimal" | "retry" | "return=minimal, retry";
+    /**
+     * With "return=minimal", the write returns null instead of the state. With "return=representation", a score or an
+     * append also returns a state above 64 KiB.
+     */
+    prefer?: "retry" | `return=${"minimal" | "representation"}${"" | ", retry"}`;
 }
 
 /** A state and its `etag`, which a write takes as `baseVersion` or `ifMatch`. */
-export type Tagged<T> = State<T> & { etag: string };
+export type Tagged<T> = State<T> & {
+    etag: string;
+    /** The write only scored or appended, and the state exceeds 64 KiB. Reading `state` or `conflicts` then throws. */
+    stateOmitted?: true;
+};
 
 /** The members that a state has only if it was read with `at` or `atVersion`. */
 export type PastMembers = Partial<Omit<PastState, keyof State>>;
@@ -136,12 +143,12 @@ export class GlobalState {
         this.api = this.#calls.methods;
     }
 
-    /** The number of shards, or 1 without shards. With "auto", it is the number that the client has learned so far. */
+    /** The number of shards that was given, or that the client has learned so far. It is 1 without shards. */
     get shardCount(): number {
         return this.#shards.all.length;
     }
 
-    /** Returns `shardCount`. With "auto", it first asks a region for the current number. */
+    /** Returns `shardCount`. Unless that is fixed, it first asks a region for the current number. */
     async discoverShards({ signal, timeout }: Pick<CallOptions, "signal" | "timeout"> = {}): Promise<number> {
         const { layout } = this.#shards;
         if (layout.isAuto) {
@@ -313,12 +320,12 @@ function shardsOf(options: Options): Shards {
     if (requests !== "websocket" && requests !== "http") {
         throw new TypeError('requests: must be "websocket" or "http"');
     }
-    const isAuto = count === "auto";
-    if (count !== undefined && !isAuto && !(Number.isInteger(count) && count >= 1 && count <= SHARDS_MAX)) {
+    const isAuto = count === undefined || count === "auto";
+    if (!isAuto && !(Number.isInteger(count) && count >= 1 && count <= SHARDS_MAX)) {
         throw new TypeError(`shards: must be an integer from 1 to ${SHARDS_MAX}, such as 3, or "auto"`);
     }
     const keys = new Keys();
-    const layout = new Layout(isAuto ? 0 : count ?? 0, isAuto, (place, owner) => {
+    const layout = new Layout(isAuto ? 0 : count, isAuto, (place, owner) => {
         const regions = new Regions(options.regions);
         const streams = owner.retired[0]?.transport.streamsRequests ?? requests === "websocket"; // false after close()
         const transport = new Transport(regions, typeof token === "function" ? token : () => token ?? undefined,
@@ -328,6 +335,7 @@ function shardsOf(options: Options): Shards {
         const shard: Shard = { ...place, regions, transport, retries, live, volatile: new Set() };
         return shard;
     });
+    layout.needsDiscovery = count === "auto";
     return new Shards(layout, layout.count === 0 ? layout.first : undefined);
 }
 
@@ -354,6 +362,18 @@ function withConflicts<T>(state: State<T>): State<T> {
 
 /** A patch with `once` has a response body even if it has no state. */
 function tagged<T>({ headers, body }: Reply): Tagged<T> | null {
-    const hasState = typeof body === "object" && body !== null && "state" in body;
-    return hasState ? { ...withConflicts(body as State<T>), etag: headers["etag"] ?? "" } : null;
+    const etag = headers["etag"] ?? "";
+    if (typeof body !== "object" || body === null) {
+        return null;
+    }
+    if ("stateOmitted" in body) {
+        return Object.defineProperties({ ...body, etag }, { state: OMITTED, conflicts: OMITTED }) as Tagged<T>;
+    }
+    return "state" in body ? { ...withConflicts(body as State<T>), etag } : null;
 }
+
+const OMITTED: PropertyDescriptor = {
+    get() {
+        throw new TypeError('the write succeeded, but omitted its large state: pass prefer: "return=representation"');
+    },
+};

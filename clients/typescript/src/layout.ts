@@ -37,7 +37,7 @@ export class Layout {
     /** With `isAuto`, the client without shards from which all others descend. */
     readonly first: Shard;
     /** True if the next call must wait for a discovery. */
-    needsDiscovery: boolean;
+    needsDiscovery = false;
     readonly #discoveries = new Map<number, Promise<unknown>>(); // by region
     #held: Imported[] = [];
 
@@ -45,7 +45,6 @@ export class Layout {
         private readonly create: (place: Place, layout: Layout) => Shard) {
         this.all = Array.from({ length: count || 1 }, (_, index) => create({ index, count }, this));
         this.first = this.all[0] as Shard;
-        this.needsDiscovery = isAuto;
     }
 
     /** True if no call would carry one of the imported causal tokens, because its shard is still unknown. */

@@ -1,6 +1,6 @@
 import type { ProblemDocument } from "./api.js";
 
-/** An error response. `code` is stable; docs/errors.md has advice for each. */
+/** An error response. `code` is stable; docs/reference/errors.md has advice for each. */
 export class Problem extends Error implements ProblemDocument {
     declare readonly type: string;
     declare readonly title: string;

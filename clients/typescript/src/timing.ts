@@ -32,7 +32,7 @@ export function within<T>(promise: Promise<T>, ms: number, signal?: AbortSignal)
             how(value);
         };
         const abort = (): void => settle(reject)(abortReason(signal));
-        const timer = setTimeout(settle(resolve), Math.min(ms, 2 ** 31 - 1), undefined);
+        const timer = setTimeout(settle(resolve), Math.max(0, Math.min(ms, 2 ** 31 - 1)), undefined);
         promise.then(settle(resolve), settle(reject));
         signal?.addEventListener("abort", abort);
         if (signal?.aborted) {

@@ -6,10 +6,11 @@ import type { Layout, Place, Shard } from "./layout.js";
 import { classify, type Outcome, type Reply, wasSent } from "./outcome.js";
 import { Problem, problem } from "./problem.js";
 import type { Region, Regions } from "./regions.js";
+import { Slots } from "./slots.js";
 import { abortReason, jittered, throwIfAborted, within } from "./timing.js";
 
 const ATTEMPT_MS = 5000; // in addition to the call's wait
-const OPENING_MS = 1000; // how long a call waits for a WebSocket
+const IMPATIENT_CALLS = 4; // after an idle time, these calls use HTTP while the WebSocket opens again
 const WAY_BACK_MAX_MS = 1000;
 const QUESTION_MS = 2000; // the timeout of a question for an heir or for room
 const ANSWER_MS = 1000; // for how long an answer about the heir serves other calls
@@ -40,6 +41,8 @@ export interface Call {
     isAction?: boolean;
     /** The call is a `take` or `done`. */
     isWorker?: boolean;
+    /** The call waits for events, and does not count against the limit of HTTP attempts. */
+    isLongPoll?: boolean;
     /** A WebSocket can carry the call. */
     streamable?: boolean;
     /** The call asks for the number of shards. */
@@ -69,6 +72,7 @@ interface Answer {
 const READ = { method: "POST", headers: {}, waitMs: 0, reads: true, idempotent: true };
 const CATCH_UP: Call = { ...READ, target: "/state/read", body: '{"aggregates":[]}' };
 const ROOM: Call = { ...CATCH_UP, headers: { Prefer: "room" }, asksName: true };
+const NAME: Call = { ...CATCH_UP, asksName: true };
 const TICKET: Call = { ...READ, target: "/stream/ticket" };
 export const DISCOVERY: Call = { ...READ, method: "GET", target: "/health", discovers: true };
 const STREAM: Call = { ...READ, method: "GET", target: "/stream" };
@@ -81,6 +85,10 @@ class Link {
     /** The idle time after which the previous connection was closed, or 0 if it ended for another reason. */
     idleMs = 0;
     lastCallAt = 0;
+    /** The number of further calls that do not wait for the WebSocket. */
+    impatient = 0;
+    readonly slots = new Slots();
+    naming: Promise<Outcome> | undefined;
     readonly catchingUp = new Map<string, Promise<Outcome>>(); // by causal token
     /** The question for the region's heir that is in progress, and the latest answer. */
     question: Promise<Answer> | undefined;
@@ -146,6 +154,7 @@ export class Transport {
                 }
                 link.connection = undefined;
                 link.idleMs = idleMs;
+                link.impatient = !served ? Infinity : idleMs > 0 ? IMPATIENT_CALLS : 0;
                 link.failures = served ? 0 : link.failures + 1;
                 link.reopensAt = served ? 0 : Date.now() + Math.min(REOPEN_MAX_MS, REOPEN_MS * 2 ** link.failures);
             },
@@ -160,32 +169,46 @@ export class Transport {
         const [carried, ...others] = this.regions.foreign(region);
         for (const causal of others) { // a request carries only one causal token
             const outcome = await within(this.#catchUp(region, causal, token), end - Date.now(), call.signal)
-                ?? { error: new Error(`${region.url} does not respond`), unsure: false, pauseMs: 0 };
+                ?? unsent(region);
             if ("error" in outcome) {
                 return { ...outcome, unsure: false };
             }
         }
+        const [link, { restsUntil }] = [this.#link(region), region];
+        const hasFailed = (): boolean => region.restsUntil > restsUntil || (this.isRetired && !!call.follow);
         const connection = call.streamable ? this.#connectionFor(region) : undefined;
-        if (connection !== undefined && !connection.serves(token)) {
-            const { failures, idleMs } = this.#link(region);
+        if (connection?.serves(token)) {
+            link.impatient = 0;
+        } else if (connection !== undefined) {
             const prepared = connection.prepare(token);
-            const ms = Math.min(connection.preparingSince + OPENING_MS - Date.now(), (end - Date.now()) / 2);
-            if (failures === 0 && idleMs === 0 && ms > 0) {
-                await within(prepared, ms, call.signal);
+            if (link.impatient-- <= 0) {
+                await within(prepared, (end - Date.now()) / 4, call.signal);
             }
         }
-        while (fence !== undefined && fence.name === undefined && region.name === undefined) {
-            throwIfAborted(call.signal);
-            const ask = { ...CATCH_UP, asksName: true, signal: call.signal };
-            const outcome = await this.#exchange(region, ask, token, undefined, end);
+        if (fence !== undefined && fence.name === undefined && region.name === undefined && !hasFailed()) {
+            link.naming ??= this.#exchange(region, NAME, token, undefined, Infinity)
+                .finally(() => (link.naming = undefined));
+            const outcome = await within(link.naming, end - Date.now(), call.signal) ?? unsent(region);
             if ("error" in outcome) {
                 return { ...outcome, unsure: false };
             }
         }
-        throwIfAborted(call.signal);
-        const name = fence === undefined ? undefined : fence.name ??= region.name;
-        const named = name ? { ...call, headers: { "Idempotency-Region": name, ...call.headers } } : call;
-        return this.#exchange(region, named, token, carried, end, connection?.serves(token) ? connection : undefined);
+        // A ticket does not queue, because the WebSocket relieves the queue.
+        const queues = !connection?.serves(token) && !call.isLongPoll && call.target !== TICKET.target;
+        if (queues && (hasFailed() || !await link.slots.take((end - Date.now()) * 0.8, call.signal))) {
+            return unsent(region);
+        }
+        try {
+            throwIfAborted(call.signal);
+            const name = fence === undefined ? undefined : fence.name ??= region.name;
+            const named = name ? { ...call, headers: { "Idempotency-Region": name, ...call.headers } } : call;
+            const socket = connection?.serves(token) ? connection : undefined;
+            return hasFailed() ? unsent(region) : await this.#exchange(region, named, token, carried, end, socket);
+        } finally {
+            if (queues) {
+                link.slots.release();
+            }
+        }
     }
 
     /** Returns the region that decides an uncertain write of `pinned` for `name`, or undefined if none does yet. Calls
@@ -215,7 +238,7 @@ export class Transport {
     }
 
     async #askForHeir(pinned: Region, name: string, token: string | undefined): Promise<Answer> {
-        const ask = { ...CATCH_UP, headers: { "Idempotency-Region": name }, asksName: true };
+        const ask = { ...NAME, headers: { "Idempotency-Region": name } };
         let decider: Region | undefined = pinned;
         for (const region of this.regions.all.filter((each) => each !== pinned)) {
             const outcome = await this.#exchange(region, ask, token, undefined, Date.now() + QUESTION_MS);
@@ -382,6 +405,10 @@ export class Transport {
             call.signal?.removeEventListener("abort", stop);
         }
     }
+}
+
+function unsent(region: Region): Outcome {
+    return { error: new Error(`${region.url} does not respond`), unsure: false, pauseMs: 0 };
 }
 
 type Health = { status?: unknown } | undefined;

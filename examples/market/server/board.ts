@@ -12,8 +12,7 @@ export function recordSales(gs: GlobalState, signal: AbortSignal): Promise<void>
             return;
         }
         const { seller, price } = event.data as { seller: string; price: number };
-        await gs.patchState("market", "main", [op.score("/bestSales", seller, { max: price })],
-            { prefer: "return=minimal" });
+        await gs.patchState("market", "main", [op.score("/bestSales", seller, { max: price })]);
     }, { settings, signal, error: console.error });
 }
 

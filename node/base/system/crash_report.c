@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ADVICE "see docs/runbook.md, A node crashes"
+#define ADVICE "see docs/operations/runbook.md, A node crashes"
 
 enum {
     TEXT_SIZE = 4096, /* a pipe writes this much atomically, and the longest report is shorter */

@@ -51,9 +51,7 @@ static void append_identity(struct gs_buffer *line) {
 
 static void write_line(struct gs_buffer *line, enum gs_output_kind kind) {
     gs_buffer_byte(line, '\n');
-    if (line->failed == 0) {
-        gs_output_write(gs_slice_make(line->bytes, line->length), kind);
-    }
+    gs_output_write(gs_slice_make(line->bytes, line->length), kind);
 }
 
 void gs_log_write(struct gs_buffer *line) {

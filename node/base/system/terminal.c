@@ -41,22 +41,19 @@ void gs_terminal_escape(struct gs_slice text, struct gs_buffer *out) {
 }
 
 static void write_and_close(FILE *stream, struct gs_buffer *out) {
-    if (out->failed == 0 && out->length > 0) {
+    if (out->length > 0) {
         (void)fwrite(out->bytes, 1, out->length, stream);
     }
     gs_buffer_close(out);
 }
 
-/* The caller frees the result. NULL: out of memory. */
+/* The caller frees the result. */
 static char *format_text(const char *format, va_list arguments, size_t *ret_length)
     __attribute__((format(printf, 1, 0)));
 
 static char *format_text(const char *format, va_list arguments, size_t *ret_length) {
     char *text = NULL;
     FILE *memory = open_memstream(&text, ret_length);
-    if (memory == NULL) {
-        return NULL;
-    }
     va_list copy;
     va_copy(copy, arguments);
     bool failed = vfprintf(memory, format, copy) < 0;
@@ -80,7 +77,7 @@ void gs_print_list(FILE *stream, const char *format, va_list arguments) {
         }
     }
     char *text = format_text(format, arguments, &length);
-    char *masked = mask != NULL ? format_text(mask, arguments, &masked_length) : NULL;
+    char *masked = format_text(mask, arguments, &masked_length);
     if (text != NULL && masked != NULL && length == masked_length) {
         struct gs_buffer out = {0};
         size_t start = 0;
@@ -123,4 +120,24 @@ void gs_print_lines(FILE *stream, struct gs_slice lines) {
         start += length + 1;
     }
     write_and_close(stream, &out);
+}
+
+void gs_terminal_quote(const char *value, struct gs_buffer *out) {
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/";
+    const size_t start = out->length;
+    gs_terminal_escape(gs_slice_make(value, strlen(value)), out);
+    if (value[strspn(value, plain)] == '\0') {
+        return;
+    }
+    const bool has_controls = out->length - start != strlen(value);
+    out->length = start;
+    gs_buffer_text(out, has_controls ? "$'" : "'");
+    for (; *value != '\0'; value++) {
+        if (has_controls && strchr(plain, *value) == NULL) {
+            gs_buffer_printf(out, "\\%03o", (unsigned char)*value);
+        } else {
+            gs_buffer_text(out, *value == '\'' ? "'\\''" : (char[]){*value, '\0'});
+        }
+    }
+    gs_buffer_byte(out, '\'');
 }

@@ -15,8 +15,11 @@
  * feeds. */
 void gs_terminal_escape(struct gs_slice text, struct gs_buffer *out);
 
+/* Appends `value` as one word for a shell, in quotes if it needs them. */
+void gs_terminal_quote(const char *value, struct gs_buffer *out);
+
 /* These work like printf, fprintf and vfprintf, but escape the control characters in their arguments. Control
- * characters in `format` are written unchanged. When out of memory, they write nothing. */
+ * characters in `format` are written unchanged. */
 void gs_print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void gs_print_to(FILE *stream, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void gs_print_list(FILE *stream, const char *format, va_list arguments) __attribute__((format(printf, 2, 0)));

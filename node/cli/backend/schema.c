@@ -127,11 +127,10 @@ int gs_cli_schema(int argc, char **argv) {
     }
     session.client.url = session.shards.url;
     session.client.http = gs_http_client_new(session.client.url, session.shards.token);
-    int status = session.client.http == NULL ? gs_cli_fail("schema", "out of memory")
-                 : applies                   ? gs_schema_apply(&session)
-                 : rolls_back                ? gs_schema_rollback(&session, words[1])
-                 : exports                   ? export_all(&session)
-                                             : gs_schema_history(&session);
+    int status = applies      ? gs_schema_apply(&session)
+                 : rolls_back ? gs_schema_rollback(&session, words[1])
+                 : exports    ? export_all(&session)
+                              : gs_schema_history(&session);
     gs_schema_client_close(&session.client);
     for (uint32_t i = 0; i < GS_SHARDS_MAX; i++) {
         gs_schema_folder_close(&session.lists[i]);

@@ -138,10 +138,8 @@ static int plan_file(struct gs_schema_session *session, const struct gs_deployme
     const struct gs_schema_file *old = gs_schema_folder_find(deployment->stored, file);
     struct gs_buffer differences = {0};
     gs_schema_text_compare(old == NULL ? (struct gs_slice){0} : old->definition, file->definition, shown, &differences);
-    const int status = differences.failed != 0
-                           ? gs_cli_fail("schema", "out of memory")
-                           : status_of(session, try_file(&session->client, *file, deployment->returns_to.length > 0) ||
-                                                    (deployment->removed->count > 0 && is_only_full(&session->client)));
+    const int status = status_of(session, try_file(&session->client, *file, deployment->returns_to.length > 0) ||
+                                              (deployment->removed->count > 0 && is_only_full(&session->client)));
     if (status == 0) {
         gs_shard_print_label(session->shards.current);
         gs_print("%s%s: %s\n", gs_schema_file_label(file), file->name, old == NULL ? "new" : "changed");
@@ -164,10 +162,13 @@ static void plan_table(struct gs_schema_session *session, const struct gs_schema
     struct gs_schema_folder read = {0}; /* the old table, and in a rollback the new one */
     struct gs_buffer rows = {0};
     print_line(session, "table ", new->name, old == NULL ? "new" : "changed");
-    const bool is_read =
-        old != NULL && gs_schema_folder_add_table(&read, gs_characters_of(old->name), old->parts) == 0 &&
-        (new->image.length > 0 || gs_schema_folder_add_table(&read, gs_characters_of(new->name), new->parts) == 0) &&
-        gs_revision_read_images(&session->client, &read);
+    if (old != NULL) {
+        gs_schema_folder_add_table(&read, gs_characters_of(old->name), old->parts);
+    }
+    if (old != NULL && new->image.length == 0) {
+        gs_schema_folder_add_table(&read, gs_characters_of(new->name), new->parts);
+    }
+    const bool is_read = old != NULL && gs_revision_read_images(&session->client, &read);
     const struct gs_schema_table *after = read.table_count > 1 ? read.tables + 1 : new;
     if (is_read && gs_schema_table_compare(read.tables->image, after->image, &rows) == 0) {
         gs_print_lines(stdout, gs_contents_of(&rows));
@@ -196,22 +197,20 @@ static void print_removed(const struct gs_schema_session *session, const struct 
 }
 
 /* A rollback keeps the schemas of types that were added since, because their aggregates stay too. */
-static int list_removed(const struct gs_deployment *deployment, struct gs_schema_folder *removed) {
+static void list_removed(const struct gs_deployment *deployment, struct gs_schema_folder *removed) {
     const struct gs_schema_folder *stored = deployment->stored;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < stored->count; i++) {
+    for (uint32_t i = 0; i < stored->count; i++) {
         const struct gs_schema_file *file = &stored->files[i];
         if (gs_schema_folder_find(deployment->folder, file) == NULL &&
             (file->kind == GS_FILE_ACTION || deployment->returns_to.length == 0)) {
-            error = gs_schema_folder_add(removed, file->kind, gs_characters_of(file->name), (struct gs_slice){0});
+            gs_schema_folder_add(removed, file->kind, gs_characters_of(file->name), (struct gs_slice){0});
         }
     }
-    for (uint32_t i = 0; error == 0 && i < stored->table_count; i++) {
+    for (uint32_t i = 0; i < stored->table_count; i++) {
         if (gs_schema_folder_find_table(deployment->folder, stored->tables[i].name) == NULL) {
-            error = gs_schema_folder_add_table(removed, gs_characters_of(stored->tables[i].name), (struct gs_slice){0});
+            gs_schema_folder_add_table(removed, gs_characters_of(stored->tables[i].name), (struct gs_slice){0});
         }
     }
-    return error == 0 ? 0 : gs_cli_fail("schema", "out of memory");
 }
 
 /* The node applies these limits when it switches to a revision, which a dry run does not request. */
@@ -290,14 +289,21 @@ static int plan_shard(struct gs_schema_session *session, struct target *target) 
     gs_schema_folder_close(stored);
     deployment->stored = stored;
     deployment->removed = &target->removed;
-    int status = status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
+    int status = status_of(session, gs_revision_read_history(&session->client, &shown));
+    gs_http_client_read_tag(session->client.http, deployment->tag);
+    gs_buffer_close(&shown);
+    status = status != 0
+                 ? status
+                 : status_of(session, gs_revision_read_stored(&session->client, stored, &session->lacks_actions));
     gs_revision_check_size(folder, stored);
     if (status == 0 && !stored->has_revisions && folder->table_count > 0) {
         status = status_of(session, gs_revision_check_tables(&session->client, folder));
     }
     check_undecided(session, folder, stored);
     status = status == 0 && session->is_dry_run ? check_counts(deployment) : status;
-    status = status == 0 && deployment->is_exclusive ? list_removed(deployment, &target->removed) : status;
+    if (status == 0 && deployment->is_exclusive) {
+        list_removed(deployment, &target->removed);
+    }
     for (uint32_t i = 0; i < folder->count && status == 0; i++) {
         status = gs_revision_file_differs(stored, &folder->files[i])
                      ? plan_file(session, deployment, &folder->files[i], &shown)

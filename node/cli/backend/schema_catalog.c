@@ -249,14 +249,11 @@ static uint32_t count_sequence(const void *context, struct gs_slice name) {
     return find_column(context, name, &(struct gs_path){.depth = 1, .names = &id}).sequence;
 }
 
-int gs_schema_catalog_make(const struct gs_schema_folder *folder, const struct gs_schema_folder *kept,
-                           struct gs_arena *arena, struct gs_lint_catalog *ret_catalog) {
+void gs_schema_catalog_make(const struct gs_schema_folder *folder, const struct gs_schema_folder *kept,
+                            struct gs_arena *arena, struct gs_lint_catalog *ret_catalog) {
     const uint32_t count = folder->count + (kept != NULL ? kept->count : 0);
     struct catalog *catalog = gs_arena_alloc(arena, sizeof *catalog + (count * sizeof *catalog->types));
     struct known_columns *known = gs_arena_alloc(arena, sizeof *known);
-    if (catalog == NULL || known == NULL) {
-        return GS_ENOMEM;
-    }
     known->count = 0;
     catalog->known = known;
     catalog->folder = folder;
@@ -273,5 +270,4 @@ int gs_schema_catalog_make(const struct gs_schema_folder *folder, const struct g
     }
     *ret_catalog = (struct gs_lint_catalog){lacks_field,    lacks_column,   lacks_row,   type_of_field,
                                             type_of_column, count_sequence, find_roster, catalog};
-    return 0;
 }

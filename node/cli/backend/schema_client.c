@@ -78,17 +78,15 @@ static bool get(struct gs_schema_client *client, const struct gs_schema_file *fi
     if (!call(client, "GET", file, "", (struct gs_slice){0})) {
         return is_not_stored(client, file->kind);
     }
-    return gs_schema_folder_add(stored, file->kind, gs_characters_of(file->name), gs_contents_of(&client->response)) ==
-               0 ||
-           gs_schema_client_fail(client, "out of memory");
+    gs_schema_folder_add(stored, file->kind, gs_characters_of(file->name), gs_contents_of(&client->response));
+    return true;
 }
 
 static bool add_item(struct gs_schema_client *client, enum gs_file_kind kind, struct gs_slice item,
                      struct gs_schema_folder *stored) {
     if (kind == GS_FILE_TYPE) {
-        return gs_schema_folder_add(stored, kind, gs_map_text(item, "aggregateType"), gs_map_get(item, "schema")) ==
-                   0 ||
-               gs_schema_client_fail(client, "out of memory");
+        gs_schema_folder_add(stored, kind, gs_map_text(item, "aggregateType"), gs_map_get(item, "schema"));
+        return true;
     }
     char name[TARGET_SIZE];
     gs_show_text(item, "name", name, sizeof name);
@@ -157,9 +155,8 @@ bool gs_schema_client_put(struct gs_schema_client *client, const struct gs_schem
                    client->is_forced && file->kind == GS_FILE_TYPE ? "&force=true" : "");
     gs_json_write(file->definition, &body);
     gs_http_client_mark_lenient(client->http, is_dry_run); /* the caller analyzes the files together */
-    const bool is_ok = body.failed != 0 ? gs_schema_client_fail(client, "out of memory")
-                                        : call(client, "PUT", file, query, gs_contents_of(&body)) ||
-                                              (client->answer.status != 0 && fail_in_file(client, file));
+    const bool is_ok = call(client, "PUT", file, query, gs_contents_of(&body)) ||
+                       (client->answer.status != 0 && fail_in_file(client, file));
     gs_http_client_mark_lenient(client->http, false);
     gs_buffer_close(&body);
     return is_ok;

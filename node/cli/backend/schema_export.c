@@ -73,11 +73,11 @@ static int write_sources(struct writer *writer, const struct gs_schema_file *fil
     }
     gs_items_set(rest, gs_characters_of("source"), (struct gs_slice){0});
     gs_items_set(rest, gs_characters_of("lib"), (struct gs_slice){0});
-    return error != 0 ? error : rest->failed;
+    return error;
 }
 
 /* Adds the content of a JSON file to `present`. It is empty if the file is invalid, or is required and missing. */
-static int read_present(const char *path, const struct gs_schema_file *file, struct gs_schema_folder *present) {
+static void read_present(const char *path, const struct gs_schema_file *file, struct gs_schema_folder *present) {
     struct gs_buffer value = {0};
     if (file->kind == GS_FILE_ACTION && access(path, F_OK) != 0) {
         gs_write_map(&value, 0);
@@ -90,11 +90,8 @@ static int read_present(const char *path, const struct gs_schema_file *file, str
         gs_items_set(&value, gs_characters_of(GS_ONE_KEY_FORM), (struct gs_slice){});
         value.length = is_valid ? value.length : 0;
     }
-    int error = value.failed != 0
-                    ? value.failed
-                    : gs_schema_folder_add(present, file->kind, gs_characters_of(file->name), gs_contents_of(&value));
+    gs_schema_folder_add(present, file->kind, gs_characters_of(file->name), gs_contents_of(&value));
     gs_buffer_close(&value);
-    return error;
 }
 
 static int write_json(struct writer *writer, char *path, struct gs_slice present, struct gs_slice wanted) {
@@ -103,7 +100,7 @@ static int write_json(struct writer *writer, char *path, struct gs_slice present
     }
     struct gs_buffer text = {0};
     gs_schema_text_write(wanted, &text);
-    const int error = text.failed != 0 ? text.failed : write_file(writer, path, gs_contents_of(&text));
+    const int error = write_file(writer, path, gs_contents_of(&text));
     gs_buffer_close(&text);
     return error;
 }
@@ -112,7 +109,7 @@ static int write_json(struct writer *writer, char *path, struct gs_slice present
 static int write_action(struct writer *writer, const struct gs_schema_file *file, char *path, struct gs_slice present) {
     struct gs_buffer rest = {0};
     gs_buffer_append(&rest, file->definition.bytes, file->definition.length);
-    int error = rest.failed != 0 ? rest.failed : write_sources(writer, file, &rest);
+    int error = write_sources(writer, file, &rest);
     gs_items_set(&rest, gs_characters_of(GS_ONE_KEY_FORM), (struct gs_slice){}); /* a deployment adds it */
     error = error != 0 ? error : write_json(writer, path, present, gs_contents_of(&rest));
     gs_buffer_close(&rest);
@@ -140,8 +137,8 @@ static int write_definition(struct writer *writer, const struct gs_schema_file *
     char path[PATH_MAX];
     int error = gs_schema_folder_path(writer->directory, file->kind, gs_characters_of(file->name), ".json", path,
                                       writer->problem);
-    error = error != 0 ? error : read_present(path, file, &present);
     if (error == 0) {
+        read_present(path, file, &present);
         error =
             (file->kind == GS_FILE_TYPE ? write_type : write_action)(writer, file, path, present.files[0].definition);
     }
@@ -213,7 +210,6 @@ static int list_unused_tables(const char *directory, const struct gs_schema_fold
             gs_buffer_printf(&lines, "%s%s\n", ends_line ? "" : "\n", after.undecided.texts[i]);
         }
     }
-    error = error != 0 ? error : lines.failed;
     error = error != 0 || lines.length == length ? error : gs_file_replace(path, lines.bytes, lines.length, problem);
     gs_schema_folder_close(&after);
     gs_buffer_close(&lines);
@@ -245,5 +241,5 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
     if (error == 0) {
         *ret_written = written;
     }
-    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory") : error;
+    return error;
 }

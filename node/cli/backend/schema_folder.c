@@ -119,10 +119,8 @@ int gs_schema_folder_table_list(const char *directory, char ret_path[PATH_MAX], 
 
 static char *copy_text(struct gs_arena *arena, struct gs_slice text) {
     char *copy = gs_arena_alloc(arena, text.length + 1);
-    if (copy != NULL) {
-        memcpy(copy, text.length > 0 ? (const char *)text.bytes : "", text.length);
-        copy[text.length] = '\0';
-    }
+    memcpy(copy, text.length > 0 ? (const char *)text.bytes : "", text.length);
+    copy[text.length] = '\0';
     return copy;
 }
 
@@ -135,35 +133,32 @@ static struct entry *find_entry(const struct listing *listing, struct gs_slice n
     return NULL;
 }
 
-static int add_entry(struct reader *reader, struct listing *listing, const char *file) {
+static void add_entry(struct reader *reader, struct listing *listing, const char *file) {
     struct gs_arena *arena = &reader->folder->arena;
     const char *suffix = strrchr(file, '.');
     const struct gs_slice name = gs_slice_make(file, (size_t)(suffix - file));
     struct entry *entry = find_entry(listing, name);
     if (entry == NULL) {
         const char *copy = copy_text(arena, name);
-        if (copy == NULL || gs_arena_grow(arena, (void *)&listing->entries, listing->count, &listing->capacity, 16,
-                                          sizeof *entry) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_arena_grow(arena, (void *)&listing->entries, listing->count, &listing->capacity, 16, sizeof *entry);
         entry = &listing->entries[listing->count++];
         *entry = (struct entry){.name = gs_characters_of(copy)};
     }
     bool *has_file = strcasecmp(suffix, ".json") == 0 ? &entry->has_json : &entry->has_lua;
     const bool is_second = *has_file;
     *has_file = true;
-    return !is_second
-               ? 0
-               : gs_schema_folder_say(reader->folder, &reader->folder->errors,
-                                      "%s%s differs from another file only in the case of its extension; remove one",
-                                      kinds[listing - reader->listings].subdirectory, file);
+    if (is_second) {
+        gs_schema_folder_say(reader->folder, &reader->folder->errors,
+                             "%s%s differs from another file only in the case of its extension; remove one",
+                             kinds[listing - reader->listings].subdirectory, file);
+    }
 }
 
 static int compare_entries(const void *a, const void *b) {
     return gs_slice_compare(((const struct entry *)a)->name, ((const struct entry *)b)->name);
 }
 
-int gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messages *list, const char *format, ...) {
+void gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messages *list, const char *format, ...) {
     char text[PATH_MAX];
     va_list arguments;
     va_start(arguments, format);
@@ -171,16 +166,12 @@ int gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messa
     va_end(arguments);
     for (uint32_t i = 0; i < list->count; i++) {
         if (strcmp(list->texts[i], text) == 0) {
-            return 0;
+            return;
         }
     }
     const char *copy = copy_text(&folder->arena, gs_characters_of(text));
-    if (copy == NULL ||
-        gs_arena_grow(&folder->arena, (void *)&list->texts, list->count, &list->capacity, 4, sizeof copy) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&folder->arena, (void *)&list->texts, list->count, &list->capacity, 4, sizeof copy);
     list->texts[list->count++] = copy;
-    return 0;
 }
 
 static int add_file(void *context, const struct gs_walked_file *file) {
@@ -193,13 +184,19 @@ static int add_file(void *context, const struct gs_walked_file *file) {
             reader->has_too_much_data = true;
             return 0;
         }
-        return listing->count < GS_SCHEMA_FILES_MAX ? add_entry(reader, listing, file->name) : GS_ETOOBIG;
+        if (listing->count >= GS_SCHEMA_FILES_MAX) {
+            return GS_ETOOBIG;
+        }
+        add_entry(reader, listing, file->name);
+        return 0;
     case GS_ROLE_MISPLACED:
-        (void)gs_schema_folder_say(folder, &folder->misplaced, "%s", file->relative);
-        return gs_schema_folder_say(folder, file->kind == GS_FILE_TABLE ? &reader->misplaced_data : &folder->warnings,
-                                    "%s is not stored, because %s", file->relative, file->reason);
+        gs_schema_folder_say(folder, &folder->misplaced, "%s", file->relative);
+        gs_schema_folder_say(folder, file->kind == GS_FILE_TABLE ? &reader->misplaced_data : &folder->warnings,
+                             "%s is not stored, because %s", file->relative, file->reason);
+        return 0;
     case GS_ROLE_FOREIGN:
-        return gs_schema_folder_say(folder, &folder->ignored, "%s", file->relative);
+        gs_schema_folder_say(folder, &folder->ignored, "%s", file->relative);
+        return 0;
     default:
         return 0;
     }
@@ -251,7 +248,6 @@ static int add_source(struct reader *reader, const char *path, struct gs_buffer 
     if (error == 0) {
         gs_write_str(&value, text.bytes, text.length);
         gs_items_set(map, name, gs_contents_of(&value));
-        error = value.failed != 0 ? value.failed : map->failed;
     }
     gs_buffer_close(&text);
     gs_buffer_close(&value);
@@ -273,9 +269,7 @@ static int find_uses(struct reader *reader, const char *path, struct gs_slice so
             return gs_problem_set(&reader->problem, GS_EINVAL, NULL, "%s:%d: the library lib/%.*s.lua does not exist",
                                   path, use.line, (int)use.name.length, (const char *)use.name.bytes);
         }
-        if (gs_arena_grow(&reader->folder->arena, &file->uses, file->use_count, &capacity, 4, sizeof use) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_arena_grow(&reader->folder->arena, &file->uses, file->use_count, &capacity, 4, sizeof use);
         file->uses[file->use_count++] = use;
     }
     return 0;
@@ -303,7 +297,7 @@ static int read_library(struct reader *reader, struct entry *library) {
     if (error == 0) {
         struct gs_slice source = gs_items_find(gs_contents_of(&map), library->name);
         source.bytes = gs_arena_copy(&reader->folder->arena, source.bytes, source.length);
-        error = source.bytes != NULL ? find_uses(reader, path, gs_item_text(source), library) : GS_ENOMEM;
+        error = find_uses(reader, path, gs_item_text(source), library);
         library->source = error == 0 ? source : library->source;
     }
     gs_buffer_close(&map);
@@ -334,18 +328,17 @@ static int add_libraries(struct reader *reader, const char *action_path, struct 
         error = library->source.length > 0 ? 0 : read_library(reader, library);
         mark_required(libraries, library);
         gs_items_set(&lib, library->name, library->source);
-        error = error != 0 ? error : lib.failed;
     }
     gs_items_set(definition, gs_characters_of("lib"), gs_contents_of(&lib));
     gs_buffer_close(&lib);
-    return error != 0 ? error : definition->failed;
+    return error;
 }
 
 /* Records a warning about the entry's Lua file. */
-static int warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
-                       const char *reason) {
-    return gs_schema_folder_say(folder, &folder->warnings, "%s%s.lua is not stored, because %s",
-                                kinds[kind].subdirectory, (const char *)entry->name.bytes, reason);
+static void warn_unused(struct gs_schema_folder *folder, enum gs_file_kind kind, const struct entry *entry,
+                        const char *reason) {
+    gs_schema_folder_say(folder, &folder->warnings, "%s%s.lua is not stored, because %s", kinds[kind].subdirectory,
+                         (const char *)entry->name.bytes, reason);
 }
 
 /* `json` and `lua` are the paths of the entry's files. */
@@ -380,7 +373,7 @@ static int read_shared_members(struct reader *reader, struct gs_problem *problem
                                "%s may have only \"" GS_ONE_KEY_FORM "\"; declare the rest for each action", path);
     }
     gs_buffer_close(&members);
-    return error == 0 || error == GS_ENOMEM ? error : GS_EINVAL;
+    return error == 0 ? error : GS_EINVAL;
 }
 
 /* `json` and `lua` are the paths of the files, or NULL for a file that does not exist. */
@@ -399,8 +392,8 @@ static int read_action(struct reader *reader, const char *json, const char *lua,
     return error != 0 ? error : add_libraries(reader, lua, definition);
 }
 
-static int read_entry(struct reader *reader, enum gs_file_kind kind, const struct entry *entry,
-                      struct gs_schema_folder *folder) {
+static void read_entry(struct reader *reader, enum gs_file_kind kind, const struct entry *entry,
+                       struct gs_schema_folder *folder) {
     struct gs_buffer definition = {0};
     reader->has_read_lua = false;
     char json[PATH_MAX] = "";
@@ -419,19 +412,14 @@ static int read_entry(struct reader *reader, enum gs_file_kind kind, const struc
     }
     const char *message = error != 0 ? copy_text(&folder->arena, gs_characters_of(reader->problem.detail)) : NULL;
     definition.length = error == 0 ? definition.length : 0;
-    error = error == GS_ENOMEM || (error != 0 && message == NULL)
-                ? GS_ENOMEM
-                : gs_schema_folder_add(folder, kind, entry->name, gs_contents_of(&definition));
-    if (error == 0) {
-        folder->files[folder->count - 1].error = message;
-        folder->files[folder->count - 1].has_inline_check = kind == GS_FILE_TYPE && !reader->has_read_lua;
-    }
+    gs_schema_folder_add(folder, kind, entry->name, gs_contents_of(&definition));
+    folder->files[folder->count - 1].error = message;
+    folder->files[folder->count - 1].has_inline_check = kind == GS_FILE_TYPE && !reader->has_read_lua;
     gs_buffer_close(&definition);
-    return error;
 }
 
 /* If there is an `error` already, the file is not read, and a development node keeps its earlier version. */
-static int read_table(struct reader *reader, const struct entry *entry, const char *error, size_t *total_bytes) {
+static void read_table(struct reader *reader, const struct entry *entry, const char *error, size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     struct gs_problem *problem = &reader->problem;
     struct gs_schema_table table = {.name = (const char *)entry->name.bytes, .error = error};
@@ -448,11 +436,8 @@ static int read_table(struct reader *reader, const struct entry *entry, const ch
         gs_schema_table_read(path, GS_REVISION_TABLE_BYTES_MAX - *total_bytes, folder, &table);
         *total_bytes += table.error == NULL ? table.image.length : 0;
     }
-    status = gs_schema_folder_add_table(folder, entry->name, (struct gs_slice){0});
-    if (status == 0) {
-        folder->tables[folder->table_count - 1] = table;
-    }
-    return status;
+    gs_schema_folder_add_table(folder, entry->name, (struct gs_slice){0});
+    folder->tables[folder->table_count - 1] = table;
 }
 
 enum choice { UNLISTED, INCLUDED, EXCLUDED };
@@ -482,8 +467,8 @@ static const char *find_action_error(const struct gs_schema_folder *folder) {
     return error;
 }
 
-static int read_data_file(struct reader *reader, const struct entry *entry, struct gs_slice lines,
-                          const struct gs_table_code *code, size_t *total_bytes) {
+static void read_data_file(struct reader *reader, const struct entry *entry, struct gs_slice lines,
+                           const struct gs_table_code *code, size_t *total_bytes) {
     struct gs_schema_folder *folder = reader->folder;
     const char *name = (const char *)entry->name.bytes;
     char path[PATH_MAX];
@@ -492,26 +477,30 @@ static int read_data_file(struct reader *reader, const struct entry *entry, stru
     const char *file = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
     const enum choice choice = find_choice(lines, entry, file);
     if (choice == EXCLUDED) {
-        return gs_schema_folder_say(folder, &folder->ignored, "data/%s", file);
+        gs_schema_folder_say(folder, &folder->ignored, "data/%s", file);
+        return;
     }
     if (choice == INCLUDED || folder->count == 0 || gs_table_code_names(code, name) ||
         (folder->listed != NULL && gs_schema_folder_find_table(folder->listed, name) != NULL)) {
-        return read_table(reader, entry, NULL, total_bytes);
+        read_table(reader, entry, NULL, total_bytes);
+        return;
     }
     if (find_action_error(folder) != NULL) {
-        return read_table(reader, entry, find_action_error(folder), total_bytes);
+        read_table(reader, entry, find_action_error(folder), total_bytes);
+        return;
     }
-    (void)gs_schema_folder_say(folder, &folder->undecided, "%s", name);
-    return code->computes_names
-               ? gs_schema_folder_say(folder, &folder->errors,
-                                      "data/%s may be a table or not, because the code calls ctx.data with a computed "
-                                      "name; add the line %s or !%s to data/" GS_TABLE_LIST_NAME,
-                                      file, name, name)
-               : gs_schema_folder_say(
-                     folder, &reader->misplaced_data,
-                     "data/%s is not stored, because no code calls ctx.data(\"%s\"); to decide, add the line "
-                     "%s or !%s to data/" GS_TABLE_LIST_NAME,
-                     file, name, name, name);
+    gs_schema_folder_say(folder, &folder->undecided, "%s", name);
+    if (code->computes_names) {
+        gs_schema_folder_say(folder, &folder->errors,
+                             "data/%s may be a table or not, because the code calls ctx.data with a computed "
+                             "name; add the line %s or !%s to data/" GS_TABLE_LIST_NAME,
+                             file, name, name);
+        return;
+    }
+    gs_schema_folder_say(folder, &reader->misplaced_data,
+                         "data/%s is not stored, because no code calls ctx.data(\"%s\"); to decide, add the line "
+                         "%s or !%s to data/" GS_TABLE_LIST_NAME,
+                         file, name, name, name);
 }
 
 static int read_data(struct reader *reader, struct gs_problem *problem) {
@@ -526,7 +515,7 @@ static int read_data(struct reader *reader, struct gs_problem *problem) {
     }
     int error = gs_schema_folder_table_list(reader->directory, path, &lines, problem);
     for (uint32_t i = 0; i < listing->count && error == 0; i++) {
-        error = read_data_file(reader, &listing->entries[i], gs_contents_of(&lines), &code, &total_bytes);
+        read_data_file(reader, &listing->entries[i], gs_contents_of(&lines), &code, &total_bytes);
     }
     for (uint32_t i = 0; i < folder->table_count; i++) {
         gs_table_code_check(&code, &folder->tables[i], folder);
@@ -535,19 +524,19 @@ static int read_data(struct reader *reader, struct gs_problem *problem) {
     gs_arena_close(&code.arena);
     const bool has_tables = folder->table_count > 0;
     for (uint32_t i = 0; i < reader->misplaced_data.count && error == 0; i++) {
-        error = gs_schema_folder_say(folder, has_tables ? &folder->warnings : &folder->notes, "%s",
-                                     reader->misplaced_data.texts[i]);
+        gs_schema_folder_say(folder, has_tables ? &folder->warnings : &folder->notes, "%s",
+                             reader->misplaced_data.texts[i]);
     }
     return error == 0 && has_tables && reader->has_too_much_data ? GS_ETOOBIG : error;
 }
 
-static int list_unused(const struct listing *libraries, struct gs_schema_folder *folder) {
-    int error = 0;
-    for (uint32_t i = 0; i < libraries->count && error == 0; i++) {
+static void list_unused(const struct listing *libraries, struct gs_schema_folder *folder) {
+    for (uint32_t i = 0; i < libraries->count; i++) {
         const struct entry *library = &libraries->entries[i];
-        error = library->is_used ? 0 : warn_unused(folder, GS_FILE_LIBRARY, library, "no action requires it");
+        if (!library->is_used) {
+            warn_unused(folder, GS_FILE_LIBRARY, library, "no action requires it");
+        }
     }
-    return error;
 }
 
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
@@ -561,18 +550,20 @@ int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder
                 continue;
             }
             if (entry->has_json || kind == GS_FILE_ACTION) {
-                error = read_entry(&reader, kind, entry, folder);
+                read_entry(&reader, kind, entry, folder);
             } else if (entry->name.bytes[0] != '.') {
-                error = warn_unused(folder, kind, entry, "it has no .json file, and is not in actions/ or lib/");
+                warn_unused(folder, kind, entry, "it has no .json file, and is not in actions/ or lib/");
             }
         }
     }
     error = error != 0 ? error : read_data(&reader, problem);
-    error = error != 0 ? error : list_unused(&reader.listings[GS_FILE_LIBRARY], folder);
+    if (error == 0) {
+        list_unused(&reader.listings[GS_FILE_LIBRARY], folder);
+    }
     if (error == GS_ETOOBIG) {
         return gs_problem_set(problem, error, NULL, "%s has more than %d files", directory, GS_SCHEMA_FILES_MAX);
     }
-    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory") : error;
+    return error;
 }
 
 int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem) {
@@ -584,7 +575,7 @@ int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder
     }
     for (uint32_t i = 0; i < folder->table_count && error == 0; i++) {
         if (folder->tables[i].error != NULL) {
-            error = gs_schema_folder_say(folder, &folder->errors, "%s", folder->tables[i].error);
+            gs_schema_folder_say(folder, &folder->errors, "%s", folder->tables[i].error);
         }
     }
     return error != 0 || folder->errors.count == 0
@@ -604,8 +595,8 @@ static bool is_default(struct gs_slice name, struct gs_slice value) {
            (gs_slice_is(name, "lib") && gs_items_of(value).left == 0);
 }
 
-int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
-                         struct gs_slice definition) {
+void gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
+                          struct gs_slice definition) {
     struct gs_buffer map = {0};
     gs_buffer_append(&map, definition.bytes, definition.length);
     for (struct gs_items each = gs_items_of(definition); kind == GS_FILE_ACTION && gs_items_next(&each);) {
@@ -617,14 +608,9 @@ int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind
         .kind = kind,
         .name = copy_text(&folder->arena, name),
         .definition = gs_slice_make(gs_arena_copy(&folder->arena, map.bytes, map.length), map.length)};
-    const bool is_copied = map.failed == 0 && file.name != NULL && file.definition.bytes != NULL;
     gs_buffer_close(&map);
-    if (!is_copied ||
-        gs_arena_grow(&folder->arena, (void *)&folder->files, folder->count, &folder->capacity, 16, sizeof file) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&folder->arena, (void *)&folder->files, folder->count, &folder->capacity, 16, sizeof file);
     folder->files[folder->count++] = file;
-    return 0;
 }
 
 const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder *folder,
@@ -637,17 +623,12 @@ const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder
     return NULL;
 }
 
-int gs_schema_folder_add_table(struct gs_schema_folder *folder, struct gs_slice name, struct gs_slice parts) {
+void gs_schema_folder_add_table(struct gs_schema_folder *folder, struct gs_slice name, struct gs_slice parts) {
     const struct gs_schema_table table = {
         .name = copy_text(&folder->arena, name),
         .parts = gs_slice_make(gs_arena_copy(&folder->arena, parts.bytes, parts.length), parts.length)};
-    if (table.name == NULL || table.parts.bytes == NULL ||
-        gs_arena_grow(&folder->arena, &folder->tables, folder->table_count, &folder->table_capacity, 4, sizeof table) !=
-            0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&folder->arena, &folder->tables, folder->table_count, &folder->table_capacity, 4, sizeof table);
     folder->tables[folder->table_count++] = table;
-    return 0;
 }
 
 const struct gs_schema_table *gs_schema_folder_find_table(const struct gs_schema_folder *folder, const char *name) {

@@ -84,26 +84,26 @@ struct gs_schema_folder {
     struct gs_schema_messages errors;    /* mistakes that give a wrong result; each one stops the deployment */
 };
 
-/* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, GS_ENOMEM,
- * or GS_EINVAL if a file is invalid. The problem's detail names the file that failed, or `errors` does for tables. */
+/* Reads `directory` into `folder`, which must be closed even after an error. Returns 0, GS_EIO, GS_ETOOBIG, or
+ * GS_EINVAL if a file is invalid. The problem's detail names the file that failed, or `errors` does for tables. */
 int gs_schema_folder_read(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
 /* The same, but an invalid file only sets the `error` of the types and actions that depend on it. */
 int gs_schema_folder_scan(const char *directory, struct gs_schema_folder *folder, struct gs_problem *problem);
 void gs_schema_folder_close(struct gs_schema_folder *folder);
 
-/* Appends a text to one of the folder's lists, unless the list has it. Returns 0 or GS_ENOMEM. */
-int gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messages *list, const char *format, ...)
+/* Appends a text to one of the folder's lists, unless the list has it. */
+void gs_schema_folder_say(struct gs_schema_folder *folder, struct gs_schema_messages *list, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Appends a copy of a definition, without an action's members that have their default value. Returns 0 or GS_ENOMEM. */
-int gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
-                         struct gs_slice definition);
+/* Appends a copy of a definition, without an action's members that have their default value. */
+void gs_schema_folder_add(struct gs_schema_folder *folder, enum gs_file_kind kind, struct gs_slice name,
+                          struct gs_slice definition);
 /* Returns the entry of `folder` that has the kind and name of `file`, or NULL. */
 const struct gs_schema_file *gs_schema_folder_find(const struct gs_schema_folder *folder,
                                                    const struct gs_schema_file *file);
 
-/* Appends a table that has only a copy of `parts`. Returns 0 or GS_ENOMEM. */
-int gs_schema_folder_add_table(struct gs_schema_folder *folder, struct gs_slice name, struct gs_slice parts);
+/* Appends a table that has only a copy of `parts`. */
+void gs_schema_folder_add_table(struct gs_schema_folder *folder, struct gs_slice name, struct gs_slice parts);
 const struct gs_schema_table *gs_schema_folder_find_table(const struct gs_schema_folder *folder, const char *name);
 
 /* Returns what precedes the name in a message. */

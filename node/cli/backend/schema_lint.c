@@ -162,8 +162,9 @@ static int report_member(struct linter *linter, const struct gs_schema_file *fil
         return is_error ? gs_problem_set(linter->problem, GS_EINVAL, path, "%s", text) : 0;
     }
     (void)gs_schema_folder_path(linter->directory, file->kind, gs_characters_of(file->name), ".json", path, NULL);
-    return gs_schema_folder_say(folder, is_error ? &folder->errors : &folder->traps, "%s:%lu: %s", path,
-                                gs_schema_locate_member(path, pointer), text);
+    gs_schema_folder_say(folder, is_error ? &folder->errors : &folder->traps, "%s:%lu: %s", path,
+                         gs_schema_locate_member(path, pointer), text);
+    return 0;
 }
 
 /* The same for a line of code. */
@@ -176,8 +177,9 @@ static int report_line(struct linter *linter, const struct gs_schema_file *file,
     if (linter->request == NULL) {
         (void)gs_schema_folder_path(linter->directory, is_library ? GS_FILE_LIBRARY : file->kind, name,
                                     file->has_inline_check ? ".json" : ".lua", path, NULL);
-        return gs_schema_folder_say(folder, finding->is_error ? &folder->errors : &folder->traps, "%s%s%d: %s", path,
-                                    file->has_inline_check ? ", /check, line " : ":", finding->line, finding->text);
+        gs_schema_folder_say(folder, finding->is_error ? &folder->errors : &folder->traps, "%s%s%d: %s", path,
+                             file->has_inline_check ? ", /check, line " : ":", finding->line, finding->text);
+        return 0;
     }
     if (!finding->is_error) {
         return 0;
@@ -232,8 +234,8 @@ static int lint_declarations(struct linter *linter, const struct gs_schema_file 
 }
 
 /* Completes an argument that has its path. Only the numbers of players are suspected of wrapping around. */
-static int describe(const struct gs_declaration *declaration, bool is_for_players, struct gs_arena *arena,
-                    struct gs_lint_argument *argument) {
+static void describe(const struct gs_declaration *declaration, bool is_for_players, struct gs_arena *arena,
+                     struct gs_lint_argument *argument) {
     const uint32_t count = declaration->count;
     argument->name = declaration->rule.declared;
     argument->magnitude = is_for_players ? range_of(&declaration->rule) : 0;
@@ -244,23 +246,18 @@ static int describe(const struct gs_declaration *declaration, bool is_for_player
     argument->is_closed = declaration->is_closed;
     argument->count = count;
     argument->members = gs_arena_alloc(arena, (count + 1) * sizeof *argument);
-    int error = argument->members == NULL ? GS_ENOMEM : 0;
-    for (uint32_t i = 0; i < count + (declaration->items != NULL) && error == 0; i++) {
+    for (uint32_t i = 0; i < count + (declaration->items != NULL); i++) {
         const struct gs_declaration *part = i < count ? &declaration->members[i] : declaration->items;
         const struct gs_slice name = i < count ? part->rule.declared : gs_characters_of("[]");
         const size_t size = argument->path.length + name.length + 2;
         char *path = gs_arena_alloc(arena, size);
-        if (path == NULL) {
-            return GS_ENOMEM;
-        }
         (void)snprintf(path, size, "%.*s%s%.*s", (int)argument->path.length,
                        argument->path.length > 0 ? (const char *)argument->path.bytes : "",
                        i < count && argument->path.length > 0 ? "." : "", (int)name.length, (const char *)name.bytes);
         argument->members[i] = (struct gs_lint_argument){.path = gs_characters_of(path)};
         argument->items = i < count ? NULL : &argument->members[i];
-        error = describe(part, is_for_players, arena, &argument->members[i]);
+        describe(part, is_for_players, arena, &argument->members[i]);
     }
-    return error;
 }
 
 static int lint_source(struct linter *linter, const struct gs_schema_file *file, struct gs_lint *lint) {
@@ -284,7 +281,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
     struct gs_problem problem = {0};
     int error = gs_action_definition_read(file->definition, &linter->arena, &action, &problem);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : 0;
+        return 0;
     }
     struct gs_lint lint = {.source = action.source,
                            .libraries = action.lib,
@@ -295,7 +292,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                            .correct_type = correct_type,
                            .has_column = has_column,
                            .context = linter};
-    error = describe(&action.arguments, action.players, &linter->arena, &lint.arguments);
+    describe(&action.arguments, action.players, &linter->arena, &lint.arguments);
     error = error != 0 ? error : lint_source(linter, file, &lint);
     return error != 0 || !action.players || lint.accepts_arguments
                ? error
@@ -309,14 +306,19 @@ static int lint_file(struct linter *linter, const struct gs_schema_file *file) {
     struct gs_lint check = {.source = gs_map_text(file->definition, "check"),
                             .checked_type = gs_characters_of(file->name)};
     const int error = check.source.length > 0 ? lint_source(linter, file, &check) : 0;
-    return error != 0 || linter->request != NULL ? error : gs_schema_type_lint(linter->directory, file, linter->folder);
+    if (error != 0 || linter->request != NULL) {
+        return error;
+    }
+    gs_schema_type_lint(linter->directory, file, linter->folder);
+    return 0;
 }
 
 static int lint_folder(struct linter *linter) {
     struct gs_analysis *request = linter->request;
     int error = gs_scripts_open(NULL, &linter->scripts);
-    error = error != 0 ? error
-                       : gs_schema_catalog_make(linter->folder, linter->kept, &linter->cache.arena, &linter->catalog);
+    if (error == 0) {
+        gs_schema_catalog_make(linter->folder, linter->kept, &linter->cache.arena, &linter->catalog);
+    }
     if (error == 0 && request != NULL) {
         gs_scripts_set_clock(linter->scripts, gs_busy_us);
     }
@@ -340,14 +342,11 @@ int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, s
 
 int gs_schema_lint_request(struct gs_analysis *analysis, struct gs_problem *problem) {
     struct gs_schema_folder folder = {0};
-    int error = 0;
-    for (uint32_t i = 0; i < analysis->count && error == 0; i++) {
+    for (uint32_t i = 0; i < analysis->count; i++) {
         const struct gs_analyzed *item = &analysis->items[i];
-        error = gs_schema_folder_add(&folder, item->is_action ? GS_FILE_ACTION : GS_FILE_TYPE, item->name,
-                                     item->definition);
+        gs_schema_folder_add(&folder, item->is_action ? GS_FILE_ACTION : GS_FILE_TYPE, item->name, item->definition);
     }
-    error =
-        error != 0 ? error : lint_folder(&(struct linter){.folder = &folder, .request = analysis, .problem = problem});
+    int error = lint_folder(&(struct linter){.folder = &folder, .request = analysis, .problem = problem});
     gs_schema_folder_close(&folder);
     return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
 }

@@ -6,8 +6,8 @@
 #include "node/cli/backend/schema_folder.h"
 
 /* Adds to the `errors` and `traps` of the files that were read from `directory`. The code may also use the definitions
- * in `kept`, which may be NULL. Invalid definitions are skipped, because the node reports them. Returns 0 or
- * GS_ENOMEM. */
+ * in `kept`, which may be NULL. Invalid definitions are skipped, because the node reports them. Returns 0, or GS_ENOMEM
+ * if Lua's memory budget is exhausted. */
 int gs_schema_lint(const char *directory, const struct gs_schema_folder *kept, struct gs_schema_folder *folder);
 
 struct gs_analysis;

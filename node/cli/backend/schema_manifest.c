@@ -22,21 +22,20 @@ static struct gs_manifest_part *add_part(struct gs_manifest *manifest, struct gs
     write_text(out, fresh.name);
     struct gs_manifest_part *part =
         (struct gs_manifest_part *)gs_table_find(&manifest->by_name, gs_characters_of(fresh.name));
-    if (part == NULL && (part = gs_arena_copy(&manifest->arena, &fresh, sizeof fresh)) != NULL) {
+    if (part == NULL) {
+        part = gs_arena_copy(&manifest->arena, &fresh, sizeof fresh);
         part->entry.key = gs_characters_of(part->name);
         manifest->parts = part;
-        manifest->error = gs_table_insert(&manifest->by_name, &part->entry) != 0 ? GS_ENOMEM : manifest->error;
+        gs_table_insert(&manifest->by_name, &part->entry);
     }
-    manifest->error = part != NULL ? manifest->error : GS_ENOMEM;
     return part;
 }
 
 /* The same with the contents of a buffer, which it closes. */
 static struct gs_manifest_part *add_buffer(struct gs_manifest *manifest, struct gs_buffer *buffer,
                                            struct gs_buffer *out) {
-    const void *copy = buffer->failed == 0 ? gs_arena_copy(&manifest->arena, buffer->bytes, buffer->length) : NULL;
-    const struct gs_slice bytes = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
-    manifest->error = copy != NULL ? manifest->error : GS_ENOMEM;
+    const void *copy = gs_arena_copy(&manifest->arena, buffer->bytes, buffer->length);
+    const struct gs_slice bytes = gs_slice_make(copy, buffer->length);
     gs_buffer_close(buffer);
     return add_part(manifest, (struct gs_slice){0}, bytes, out);
 }
@@ -68,7 +67,7 @@ static void describe(const char *kind, const char *name, struct gs_slice value, 
     size_t kept = text->length;
     gs_buffer_printf(text, "%s %s ", kind, name);
     gs_json_write(value, text);
-    for (size_t i = kept; i < text->length && text->failed == 0; i++) {
+    for (size_t i = kept; i < text->length; i++) {
         if (text->bytes[i] == '\\' && text->length - i >= 4 && memcmp(text->bytes + i, "\\r\\n", 4) == 0) {
             i += 2;
         }
@@ -77,7 +76,7 @@ static void describe(const char *kind, const char *name, struct gs_slice value, 
         }
         text->bytes[kept++] = text->bytes[i];
     }
-    text->length = text->failed == 0 ? kept : text->length;
+    text->length = kept;
 }
 
 static bool has_file(const struct gs_schema_folder *folder, const struct gs_schema_file *file) {
@@ -92,12 +91,11 @@ static bool has_table(const struct gs_schema_folder *folder, const char *name) {
 
 /* Sets the member `name` of the member `kind` of `set` to `value`, which it empties. */
 static void add_to_set(struct gs_buffer *set, const char *kind, const char *name, struct gs_buffer *value) {
-    struct gs_buffer names = {.failed = value->failed};
+    struct gs_buffer names = {0};
     const struct gs_slice present = gs_map_get(gs_contents_of(set), kind);
     gs_buffer_append(&names, present.bytes, present.length);
     gs_items_set(&names, gs_characters_of(name), gs_contents_of(value));
     gs_items_set(set, gs_characters_of(kind), gs_contents_of(&names));
-    set->failed = set->failed != 0 ? set->failed : names.failed;
     gs_buffer_close(&names);
     value->length = 0;
 }
@@ -139,12 +137,11 @@ static void write_set(struct gs_manifest *manifest, const struct gs_deployment *
         describe("tables", table->name, table->parts, text);
     }
     gs_buffer_append(out, set.bytes, set.length);
-    manifest->error = (set.failed | text->failed) != 0 ? GS_ENOMEM : manifest->error;
     gs_buffer_close(&set);
     gs_buffer_close(&value);
 }
 
-int gs_manifest_build(const struct gs_deployment *deployment, struct gs_manifest *manifest) {
+void gs_manifest_build(const struct gs_deployment *deployment, struct gs_manifest *manifest) {
     struct gs_buffer out = {0};
     struct gs_buffer own = {0};
     struct gs_buffer kept = {0};
@@ -166,7 +163,6 @@ int gs_manifest_build(const struct gs_deployment *deployment, struct gs_manifest
     manifest->own = add_buffer(manifest, &out, &own);
     gs_buffer_close(&own);
     gs_buffer_close(&kept);
-    return manifest->error;
 }
 
 void gs_manifest_close(struct gs_manifest *manifest) {

@@ -19,11 +19,10 @@ struct gs_manifest {
     struct gs_manifest_part *parts; /* all of them, as a list */
     struct gs_table by_name;
     struct gs_arena arena;
-    int error;
 };
 
-/* Borrows from the deployment's folders. Returns 0 or GS_ENOMEM. Close the manifest in both cases. */
-int gs_manifest_build(const struct gs_deployment *deployment, struct gs_manifest *manifest);
+/* Borrows from the deployment's folders. The caller closes the manifest. */
+void gs_manifest_build(const struct gs_deployment *deployment, struct gs_manifest *manifest);
 void gs_manifest_close(struct gs_manifest *manifest);
 
 #endif

@@ -19,17 +19,13 @@ static struct gs_slice response_of(const struct gs_schema_client *client) {
     return gs_contents_of(&client->response);
 }
 
-static bool check_memory(struct gs_schema_client *client, int error) {
-    return error == 0 || gs_schema_client_fail(client, "%s", gs_error_message(error));
-}
-
 bool gs_revision_read_history(struct gs_schema_client *client, struct gs_buffer *history) {
     history->length = 0;
     if (!gs_schema_client_send(client, "GET", "/revisions", (struct gs_slice){0})) {
         return client->answer.status == 403;
     }
     gs_buffer_append(history, client->response.bytes, client->response.length);
-    return check_memory(client, history->failed);
+    return true;
 }
 
 struct gs_slice gs_revision_find(struct gs_slice history, const char *member, struct gs_slice text) {
@@ -49,12 +45,10 @@ struct gs_slice gs_revision_current(struct gs_slice history) {
     return (struct gs_slice){0};
 }
 
-static bool add_tables(struct gs_schema_client *client, struct gs_slice tables, struct gs_schema_folder *folder) {
-    int error = 0;
-    for (struct gs_items table = gs_items_of(tables); error == 0 && gs_items_next(&table);) {
-        error = gs_schema_folder_add_table(folder, table.name, table.value);
+static void add_tables(struct gs_slice tables, struct gs_schema_folder *folder) {
+    for (struct gs_items table = gs_items_of(tables); gs_items_next(&table);) {
+        gs_schema_folder_add_table(folder, table.name, table.value);
     }
-    return check_memory(client, error);
 }
 
 bool gs_revision_read_stored(struct gs_schema_client *client, struct gs_schema_folder *stored,
@@ -64,8 +58,10 @@ bool gs_revision_read_stored(struct gs_schema_client *client, struct gs_schema_f
     if (is_ok && !gs_schema_client_list(client, GS_FILE_ACTION, stored)) {
         return *ret_lacks_actions = client->answer.status == 403;
     }
-    is_ok = is_ok && gs_revision_read_history(client, &history) &&
-            add_tables(client, gs_map_get(gs_contents_of(&history), "tables"), stored);
+    is_ok = is_ok && gs_revision_read_history(client, &history);
+    if (is_ok) {
+        add_tables(gs_map_get(gs_contents_of(&history), "tables"), stored);
+    }
     stored->has_revisions = history.length > 0;
     gs_buffer_close(&history);
     return is_ok;
@@ -83,8 +79,8 @@ static int read_part(void *context, struct gs_slice name, struct gs_buffer *out)
     }
     const struct gs_slice text = gs_map_text(response_of(client), "bytes");
     uint8_t *room = gs_buffer_reserve(out, text.length + 1);
-    if (room == NULL || sodium_base642bin(room, text.length, (const char *)text.bytes, text.length, NULL, &length, NULL,
-                                          sodium_base64_VARIANT_ORIGINAL) != 0) {
+    if (sodium_base642bin(room, text.length, (const char *)text.bytes, text.length, NULL, &length, NULL,
+                          sodium_base64_VARIANT_ORIGINAL) != 0) {
         (void)gs_schema_client_fail(client, "%s%s: the response cannot be read", client->url, target);
         return GS_EIO;
     }
@@ -93,7 +89,7 @@ static int read_part(void *context, struct gs_slice name, struct gs_buffer *out)
 }
 
 static bool check_part(struct gs_schema_client *client, int error) {
-    return error != GS_EIO && check_memory(client, error);
+    return error == 0 || (error != GS_EIO && gs_schema_client_fail(client, "%s", gs_error_message(error)));
 }
 
 static bool read_map(struct gs_schema_client *client, struct gs_slice name, struct gs_buffer *out) {
@@ -109,9 +105,10 @@ static bool add_files(struct gs_schema_client *client, enum gs_file_kind kind, s
         struct gs_buffer expanded = {0};
         is_ok = read_map(client, gs_item_text(each.value), &part) &&
                 (kind == GS_FILE_TYPE ||
-                 check_part(client, gs_revision_expand(gs_contents_of(&part), read_part, client, &expanded))) &&
-                check_memory(client, gs_schema_folder_add(folder, kind, each.name,
-                                                          gs_contents_of(kind == GS_FILE_TYPE ? &part : &expanded)));
+                 check_part(client, gs_revision_expand(gs_contents_of(&part), read_part, client, &expanded)));
+        if (is_ok) {
+            gs_schema_folder_add(folder, kind, each.name, gs_contents_of(kind == GS_FILE_TYPE ? &part : &expanded));
+        }
         gs_buffer_close(&part);
         gs_buffer_close(&expanded);
     }
@@ -124,8 +121,10 @@ bool gs_revision_read_past(struct gs_schema_client *client, struct gs_slice item
     for (int i = 0; is_ok && i < 2; i++) {
         const struct gs_slice set = gs_map_get(gs_contents_of(&manifest), i == 0 ? "own" : "kept");
         is_ok = add_files(client, GS_FILE_TYPE, gs_map_get(set, "schemas"), folder) &&
-                add_files(client, GS_FILE_ACTION, gs_map_get(set, "actions"), folder) &&
-                add_tables(client, gs_map_get(set, "tables"), folder);
+                add_files(client, GS_FILE_ACTION, gs_map_get(set, "actions"), folder);
+        if (is_ok) {
+            add_tables(gs_map_get(set, "tables"), folder);
+        }
     }
     gs_buffer_close(&manifest);
     return is_ok;
@@ -139,7 +138,6 @@ bool gs_revision_read_images(struct gs_schema_client *client, struct gs_schema_f
             error = read_part(client, gs_item_text(part.value), &image);
         }
         folder->tables[i].image = gs_slice_make(gs_arena_copy(&folder->arena, image.bytes, image.length), image.length);
-        error = error != 0 || folder->tables[i].image.bytes != NULL ? error : GS_ENOMEM;
         gs_buffer_close(&image);
     }
     return check_part(client, error);
@@ -157,8 +155,7 @@ bool gs_revision_table_differs(const struct gs_schema_folder *stored, const stru
 }
 
 static bool post(struct gs_schema_client *client, const char *target, struct gs_buffer *body) {
-    const bool is_ok =
-        check_memory(client, body->failed) && gs_schema_client_send(client, "POST", target, gs_contents_of(body));
+    const bool is_ok = gs_schema_client_send(client, "POST", target, gs_contents_of(body));
     gs_buffer_close(body);
     return is_ok;
 }
@@ -185,14 +182,11 @@ static bool upload(struct gs_schema_client *client, struct gs_slice current, str
         gs_write_map(&value, 1);
         gs_write_str(&value, "bytes", strlen("bytes"));
         gs_write_bin(&value, part->bytes.bytes, part->bytes.length);
-        is_ok = check_memory(client, value.failed);
-        if (is_ok) {
-            gs_json_write(gs_contents_of(&value), &body);
-            const uint64_t start_ms = gs_mono_ms();
-            is_ok = post(client, "/revisions/parts", &body);
-            if (part->bytes.length >= GS_DATA_PAGE_BYTES) { /* leaves half of the disks' time to the players */
-                (void)poll(NULL, 0, (int)(gs_mono_ms() - start_ms));
-            }
+        gs_json_write(gs_contents_of(&value), &body);
+        const uint64_t start_ms = gs_mono_ms();
+        is_ok = post(client, "/revisions/parts", &body);
+        if (part->bytes.length >= GS_DATA_PAGE_BYTES) { /* leaves half of the disks' time to the players */
+            (void)poll(NULL, 0, (int)(gs_mono_ms() - start_ms));
         }
         gs_buffer_close(&value);
     }
@@ -230,7 +224,9 @@ static bool switch_to(struct gs_schema_client *client, const struct gs_deploymen
         seconds += deployment->folder->files[i].kind == GS_FILE_TYPE ? SCAN_S : 0;
     }
     gs_http_client_limit(client->http, seconds);
+    gs_http_client_require(client->http, deployment->tag);
     const bool is_ok = post(client, "/revisions", &body);
+    gs_http_client_require(client->http, "");
     gs_http_client_limit(client->http, REQUEST_S);
     return is_ok;
 }
@@ -252,15 +248,28 @@ static uint32_t count_changes(const struct gs_deployment *deployment, uint32_t *
     return count;
 }
 
+/* Several machines may deploy the same folder at once, which is no conflict. */
+static bool accept_if_in_force(struct gs_schema_client *client, const char *id) {
+    struct gs_buffer history = {};
+    const bool is_in_force = gs_revision_read_history(client, &history) &&
+                             gs_slice_is(gs_map_text(gs_revision_current(gs_contents_of(&history)), "revision"), id);
+    gs_buffer_close(&history);
+    return is_in_force || gs_schema_client_fail(client, "nothing was stored, because another change of the definitions "
+                                                        "came after the comparison; review it with --dry-run");
+}
+
 static bool deploy(struct gs_schema_client *client, const struct gs_deployment *deployment, struct gs_slice current,
                    bool has_changes, char ret_id[GS_REVISION_ID_SIZE]) {
     const struct gs_slice target = deployment->returns_to;
     struct gs_manifest manifest = {0};
-    bool is_ok = target.length > 0 || check_memory(client, gs_manifest_build(deployment, &manifest));
+    if (target.length == 0) {
+        gs_manifest_build(deployment, &manifest);
+    }
+    bool is_ok = true;
     const struct gs_slice id =
         target.length > 0 ? gs_map_text(target, "revision") : gs_characters_of(manifest.revision);
-    if (is_ok && (has_changes || gs_slice_compare(id, gs_map_text(current, "revision")) != 0 ||
-                  (target.length > 0 && target.bytes != current.bytes))) {
+    if (has_changes || gs_slice_compare(id, gs_map_text(current, "revision")) != 0 ||
+        (target.length > 0 && target.bytes != current.bytes)) {
         is_ok = target.length > 0 ? switch_to(client, deployment, gs_map_text(target, "manifest"))
                                   : upload(client, current, &manifest) &&
                                         switch_to(client, deployment, gs_characters_of(manifest.own->name));
@@ -319,5 +328,5 @@ bool gs_revision_deploy(struct gs_schema_client *client, const struct gs_deploym
     }
     is_ok = is_ok && deploy(client, deployment, gs_revision_current(gs_contents_of(&history)), has_changes, ret_id);
     gs_buffer_close(&history);
-    return is_ok;
+    return is_ok || (client->answer.status == 412 && accept_if_in_force(client, ret_id));
 }

@@ -6,7 +6,7 @@
 #include "node/cli/backend/schema_client.h"
 #include "node/model/revision.h"
 
-/* All members are borrowed. Files and tables that have an `error` count as absent. */
+/* All pointers are borrowed. Files and tables that have an `error` count as absent. */
 struct gs_deployment {
     const struct gs_schema_folder *folder;
     const struct gs_schema_folder *stored;  /* what is in force */
@@ -14,6 +14,8 @@ struct gs_deployment {
     bool is_exclusive;                      /* `removed` has all other actions and tables */
     bool records_baseline; /* if the history is empty, `stored` enters it first, so that a rollback can restore it */
     struct gs_slice returns_to; /* for a rollback, the item of the history that `folder` was read from */
+    char tag[GS_HTTP_TAG_SIZE]; /* of the definitions that `stored` was read from, which must still be in force; or
+                                   empty */
 };
 
 /* Reads the body of GET /revisions into `history`. It stays empty if the node, or the token, cannot use revisions. */

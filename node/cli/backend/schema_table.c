@@ -103,7 +103,7 @@ static int add_column(struct table_reader *reader, uint32_t number) {
     struct gs_buffer pointer = {0};
     gs_buffer_append(&text, name.bytes, name.length);
     gs_buffer_byte(&text, '\0');
-    gs_import_pointer(text.failed == 0 ? (const char *)text.bytes : "", reader->sheet.is_json, &pointer);
+    gs_import_pointer((const char *)text.bytes, reader->sheet.is_json, &pointer);
     struct column *added = &reader->columns[reader->column_count++];
     const void *copy = gs_arena_copy(&reader->arena, pointer.bytes, pointer.length);
     added->number = number;
@@ -163,14 +163,16 @@ static bool may_be_heading(const struct table_reader *reader, const struct gs_sh
            gs_sheet_count_filled(row) == 1;
 }
 
-static int see_row(struct table_reader *reader, const struct gs_sheet_row *row) {
+static void see_row(struct table_reader *reader, const struct gs_sheet_row *row) {
     const struct gs_sheet_cell *key = &row->cells[reader->key];
     gs_import_fields_see(&reader->fields, &reader->sheet, row);
     gs_sheet_strays_see(&reader->strays, &reader->sheet, row);
     reader->has_full_rows = true;
     reader->has_capital_keys |= key->text.length > 0 && isupper(key->text.bytes[0]);
     reader->has_text_ids = reader->has_text_ids || (!reader->needs_integer_ids && !is_integer(key));
-    return reader->sheet.lacks_ids ? 0 : gs_sheet_ids_see(&reader->ids, key);
+    if (!reader->sheet.lacks_ids) {
+        gs_sheet_ids_see(&reader->ids, key);
+    }
 }
 
 /* Reports the columns that have two readings. */
@@ -195,7 +197,7 @@ static int survey(struct table_reader *reader) {
     int got = 0;
     while (error == 0 && (got = gs_sheet_next(&reader->sheet, &row)) == 1) {
         if (row.problem.code == 0 && (error = follow_columns(reader)) == 0 && !may_be_heading(reader, &row)) {
-            error = see_row(reader, &row);
+            see_row(reader, &row);
         }
     }
     reader->has_text_ids |= !reader->has_full_rows && !reader->needs_integer_ids;
@@ -253,7 +255,8 @@ static int check_id(struct table_reader *reader, const struct gs_sheet_cell *cel
     const struct id fresh = {.entry.key = {gs_arena_copy(&reader->arena, text.bytes, text.length), text.length},
                              .line = reader->line};
     struct id *id = gs_arena_copy(&reader->arena, &fresh, sizeof fresh);
-    return id == NULL || fresh.entry.key.bytes == NULL ? GS_ENOMEM : gs_table_insert(&reader->seen, &id->entry);
+    gs_table_insert(&reader->seen, &id->entry);
+    return 0;
 }
 
 /* Returns the number of leading names that the paths share. */
@@ -315,20 +318,17 @@ static int write_json(struct table_reader *reader, const struct gs_sheet_row *ro
         }
         const bool forbids_text =
             !column->is_guessed && (column->kind == GS_SHEET_SWITCH || column->kind == GS_SHEET_INTEGER);
-        if (out->failed == 0 && forbids_text && out->bytes[start] == '"') {
+        if (forbids_text && out->bytes[start] == '"') {
             return gs_problem_set(&reader->problem, GS_EINVAL, "",
                                   "column \"%s\": an apostrophe marks the cell as text; remove it",
                                   reader->sheet.names[each->number]);
         }
-        if (out->failed == 0) {
-            gs_import_warnings_see_value(&reader->fields.fields[each->number].warnings, column,
-                                         &row->cells[each->number],
-                                         gs_slice_make(out->bytes + start, out->length - start), row->line);
-        }
+        gs_import_warnings_see_value(&reader->fields.fields[each->number].warnings, column, &row->cells[each->number],
+                                     gs_slice_make(out->bytes + start, out->length - start), row->line);
     }
     enter(&open, &(struct gs_path){0}, out);
     gs_buffer_byte(out, '}');
-    return out->failed;
+    return 0;
 }
 
 static int check_size(struct table_reader *reader, size_t bytes) {
@@ -354,13 +354,15 @@ static int add_row(struct table_reader *reader, const struct gs_sheet_row *row) 
         error = gs_json_parse((const char *)reader->json.bytes, reader->json.length, GS_VALUE_DEPTH_MAX - 2,
                               &reader->row, &reader->problem);
     }
-    error = error != 0 ? error : gs_whole_normalize(gs_contents_of(&reader->row), &arena, &whole);
+    if (error == 0) {
+        gs_whole_normalize(gs_contents_of(&reader->row), &arena, &whole);
+    }
     gs_buffer_append(&reader->rows, whole.bytes, whole.length);
     reader->bytes += error == 0 ? gs_data_table_row_bytes(whole) : 0;
     error = error != 0 ? error : check_size(reader, reader->bytes);
     gs_arena_close(&arena);
     reader->row_count++;
-    return error != 0 ? error : reader->rows.failed;
+    return error;
 }
 
 static void write_header(struct table_reader *reader) {
@@ -397,7 +399,7 @@ static int read_rows(struct table_reader *reader) {
     if (error >= 0) {
         write_header(reader);
     }
-    return error < 0 ? error : got < 0 ? got : reader->header.failed;
+    return error < 0 ? error : got < 0 ? got : 0;
 }
 
 struct gs_slice gs_schema_table_page(struct gs_slice image, uint32_t number) {
@@ -412,21 +414,20 @@ static uint32_t count_pages(struct gs_slice image) {
 }
 
 /* Moves the buffer's contents to the arena. */
-static int take(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
-    const void *copy = buffer->failed == 0 ? gs_arena_copy(arena, buffer->bytes, buffer->length) : NULL;
-    *ret_bytes = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
+static void take(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
+    const void *copy = gs_arena_copy(arena, buffer->bytes, buffer->length);
+    *ret_bytes = gs_slice_make(copy, buffer->length);
     gs_buffer_close(buffer);
-    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
 static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_schema_table *table) {
     struct gs_buffer out = {0};
     gs_write_array(&out, reader->row_count);
     gs_buffer_append(&out, reader->rows.bytes, reader->rows.length);
-    int error = take(&out, arena, &table->rows);
-    error = error != 0 ? error : take(&reader->header, arena, &table->columns);
-    error = error != 0 ? error : gs_data_table_write(table->rows, &out);
-    error = take(&out, arena, &table->image) != 0 ? GS_ENOMEM : error;
+    take(&out, arena, &table->rows);
+    take(&reader->header, arena, &table->columns);
+    int error = gs_data_table_write(table->rows, &out);
+    take(&out, arena, &table->image);
     error = error != 0 ? error : check_size(reader, table->image.length);
     gs_write_array(&out, count_pages(table->image));
     for (uint32_t i = 0; i < count_pages(table->image); i++) {
@@ -435,15 +436,15 @@ static int build(struct table_reader *reader, struct gs_arena *arena, struct gs_
         gs_write_str(&out, name, strlen(name));
     }
     reader->line = 0;
-    return take(&out, arena, &table->parts) != 0 ? GS_ENOMEM : error;
+    take(&out, arena, &table->parts);
+    return error;
 }
 
-static int add_locations(const struct table_reader *reader, const char *path, struct gs_arena *arena,
-                         struct gs_schema_table *table) {
+static void add_locations(const struct table_reader *reader, const char *path, struct gs_arena *arena,
+                          struct gs_schema_table *table) {
     table->is_numbered = reader->sheet.lacks_ids;
     table->path = gs_arena_copy(arena, path, strlen(path) + 1);
     table->lines = gs_arena_copy(arena, reader->lines.bytes, reader->lines.length);
-    return table->path == NULL || (table->lines == NULL && reader->row_count > 0) ? GS_ENOMEM : reader->lines.failed;
 }
 
 /* Names only the types that resolve the decimal mark of the column that failed, which was decided last. */
@@ -531,10 +532,10 @@ static void check_names(const struct table_reader *reader) {
         has_word |= !is_number && reader->fields.fields[each->number].column.kind == GS_SHEET_NUMBER;
         is_header |= each->has_suffix || (has_word && count > 1);
         if (!each->has_suffix && strchr(name, ':') != NULL && strrchr(name, ':')[1] != '\0') {
-            (void)gs_schema_folder_say(reader->folder, &reader->folder->traps,
-                                       "%s:%llu: column \"%s\" has an unknown type, which becomes part of its name; to "
-                                       "keep the name, append a type such as :text, :number or :boolean",
-                                       reader->path, (unsigned long long)reader->sheet.header_line, name);
+            gs_schema_folder_say(reader->folder, &reader->folder->traps,
+                                 "%s:%llu: column \"%s\" has an unknown type, which becomes part of its name; to "
+                                 "keep the name, append a type such as :text, :number or :boolean",
+                                 reader->path, (unsigned long long)reader->sheet.header_line, name);
         }
     }
     if (number != NULL && !is_header) {
@@ -573,20 +574,19 @@ static void check_layout(const struct table_reader *reader) {
 static void add_notes(const struct table_reader *reader) {
     struct gs_schema_folder *folder = reader->folder;
     if (reader->sheet.lacks_ids) {
-        (void)gs_schema_folder_say(folder, &folder->notes,
-                                   "%s has no column id, so its rows have the ids 1, 2, 3 and so on", reader->path);
+        gs_schema_folder_say(folder, &folder->notes, "%s has no column id, so its rows have the ids 1, 2, 3 and so on",
+                             reader->path);
     }
     if (reader->sheet.skipped_line > 0) {
-        (void)gs_schema_folder_say(folder, &folder->notes,
-                                   "%s: headings and descriptions, such as line %llu, are skipped", reader->path,
-                                   (unsigned long long)reader->sheet.skipped_line);
+        gs_schema_folder_say(folder, &folder->notes, "%s: headings and descriptions, such as line %llu, are skipped",
+                             reader->path, (unsigned long long)reader->sheet.skipped_line);
     }
     for (uint32_t i = 0; i < reader->fields.count; i++) {
         const struct gs_buffer *example = &reader->fields.fields[i].warnings.example;
         if (example->length > 0) {
-            (void)gs_schema_folder_say(folder, &folder->notes,
-                                       "%s: column \"%s\": %.*s; :text after its name prevents that", reader->path,
-                                       reader->sheet.names[i], (int)example->length, (const char *)example->bytes);
+            gs_schema_folder_say(folder, &folder->notes, "%s: column \"%s\": %.*s; :text after its name prevents that",
+                                 reader->path, reader->sheet.names[i], (int)example->length,
+                                 (const char *)example->bytes);
         }
     }
 }
@@ -659,7 +659,9 @@ void gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_f
     }
     error = error != 0 ? error : read_file(&reader);
     error = error != 0 ? error : build(&reader, &folder->arena, table);
-    error = error != 0 ? error : add_locations(&reader, path, &folder->arena, table);
+    if (error == 0) {
+        add_locations(&reader, path, &folder->arena, table);
+    }
     if (error != 0) {
         describe(&reader, error, &folder->arena, table);
     } else {
@@ -706,7 +708,7 @@ int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {
     gs_buffer_byte(out, '[');
     const int error = gs_schema_table_visit(image, write_row, out);
     gs_buffer_text(out, "\n]\n");
-    return error != 0 ? error : out->failed;
+    return error;
 }
 
 static void write_difference(struct gs_slice id, struct gs_slice old, struct gs_slice new, struct gs_buffer *out) {
@@ -761,5 +763,5 @@ int gs_schema_table_compare(struct gs_slice before, struct gs_slice after, struc
         gs_data_table_close(&tables[i]);
     }
     gs_buffer_close(&ids);
-    return error != 0 ? error : out->failed;
+    return error;
 }

@@ -222,11 +222,11 @@ static bool tests_cell(const struct gs_table_place *condition) {
 
 static void report(const struct gs_table_place *place, struct gs_schema_folder *folder, const char *table,
                    uint64_t line, const char *before, struct gs_slice column, const char *after) {
-    (void)gs_schema_folder_say(folder, &folder->errors, "%s:%llu: %s%.*s.lua:%d %s column \"%.*s\"%s", table,
-                               (unsigned long long)line, gs_schema_folder_subdirectory(place->source->kind),
-                               (int)place->source->name.length, (const char *)place->source->name.bytes,
-                               at(place->source, place->index).line, before, (int)column.length,
-                               (const char *)column.bytes, after);
+    gs_schema_folder_say(folder, &folder->errors, "%s:%llu: %s%.*s.lua:%d %s column \"%.*s\"%s", table,
+                         (unsigned long long)line, gs_schema_folder_subdirectory(place->source->kind),
+                         (int)place->source->name.length, (const char *)place->source->name.bytes,
+                         at(place->source, place->index).line, before, (int)column.length, (const char *)column.bytes,
+                         after);
 }
 
 void gs_table_code_check(const struct gs_table_code *code, const struct gs_schema_table *table,

@@ -43,16 +43,14 @@ static unsigned added_types(const struct column *column) {
 }
 
 /* Records that the column `survey->name` has a value of this type. */
-static int record(struct survey *survey, enum type type) {
+static void record(struct survey *survey, enum type type) {
     const struct gs_slice name = gs_contents_of(&survey->name);
     struct column *column = (struct column *)gs_table_find(&survey->by_name, name);
     if (column == NULL) {
         const struct column fresh = {
             .entry.key = {gs_arena_copy(&survey->arena, name.bytes, name.length), name.length}};
         column = gs_arena_copy(&survey->arena, &fresh, sizeof fresh);
-        if (column == NULL || fresh.entry.key.bytes == NULL || gs_table_insert(&survey->by_name, &column->entry) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_table_insert(&survey->by_name, &column->entry);
         *survey->last = column;
         survey->last = &column->next;
     }
@@ -61,7 +59,6 @@ static int record(struct survey *survey, enum type type) {
         column->row = survey->row;
     }
     column->types[survey->side] |= 1U << type;
-    return 0;
 }
 
 /* Records the members of a map, or the elements of a list, whose own name is `survey->name`. */
@@ -72,9 +69,10 @@ static int see_items(struct survey *survey, struct gs_slice container) {
         const enum gs_kind kind = gs_value_kind(each.value);
         gs_buffer_text(&survey->name, !each.is_map ? "[]" : length > 0 ? "." : "");
         gs_buffer_append(&survey->name, each.name.bytes, each.name.length);
-        error = survey->name.failed;
-        error = error != 0 || kind == GS_KIND_NIL || survey->name.length == 0 ? error : record(survey, type_of(kind));
-        error = error != 0 ? error : see_items(survey, each.value);
+        if (kind != GS_KIND_NIL && survey->name.length != 0) {
+            record(survey, type_of(kind));
+        }
+        error = see_items(survey, each.value);
         survey->name.length = length;
     }
     return error;

@@ -7,8 +7,7 @@
 
 /* Prints a message for each column of `table` that has a type that it lacks in the image `before`, and for the loss of
  * the column id, and adds them to `count`. They are errors if the table is from a file, and otherwise warnings. Members
- * of maps and elements of lists count as columns. A column without values has no type. Returns 0, GS_ENOMEM or
- * GS_EFORMAT. */
+ * of maps and elements of lists count as columns. A column without values has no type. Returns 0 or GS_EFORMAT. */
 int gs_schema_table_check_types(struct gs_slice before, const struct gs_schema_table *table, uint32_t *count);
 
 #endif

@@ -78,7 +78,6 @@ static void write_line(char sign, const struct members *members, struct gs_buffe
     gs_json_write(members->value, &line);
     gs_terminal_escape(gs_slice_make(line.bytes, line.length), out);
     gs_buffer_byte(out, '\n');
-    out->failed = out->failed != 0 ? out->failed : line.failed;
     gs_buffer_close(&line);
 }
 
@@ -223,7 +222,7 @@ bool gs_schema_text_equal(struct gs_slice a, struct gs_slice b) {
         return a.length == b.length;
     }
     gs_schema_text_compare(a, b, NULL, &differences);
-    const bool is_equal = differences.length == 0 && differences.failed == 0;
+    const bool is_equal = differences.length == 0;
     gs_buffer_close(&differences);
     return is_equal;
 }

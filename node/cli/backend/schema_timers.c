@@ -72,11 +72,11 @@ static void check_timer(struct scan *scan, struct gs_slice timer) {
             const struct gs_slice type = gs_map_text(timer, "aggregateType");
             const struct gs_slice id = gs_map_text(timer, "aggregateId");
             const struct gs_slice key = gs_map_text(timer, "key");
-            (void)gs_schema_folder_say(
-                scan->report, scan->broken, "the pending timer %.*s/%.*s/%.*s would fail: %s%s%s%s %s",
-                (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes, (int)key.length,
-                (const char *)key.bytes, gs_schema_file_label(risk->file), risk->file->name,
-                problem.field[0] != '\0' ? ": argument " : "", problem.field, problem.detail);
+            gs_schema_folder_say(scan->report, scan->broken, "the pending timer %.*s/%.*s/%.*s would fail: %s%s%s%s %s",
+                                 (int)type.length, (const char *)type.bytes, (int)id.length, (const char *)id.bytes,
+                                 (int)key.length, (const char *)key.bytes, gs_schema_file_label(risk->file),
+                                 risk->file->name, problem.field[0] != '\0' ? ": argument " : "", problem.field,
+                                 problem.detail);
         }
     }
 }
@@ -97,9 +97,9 @@ static bool read_timers(struct gs_schema_client *client, struct scan *scan) {
             return true;
         }
         if (gs_mono_ms() >= end_ms) {
-            (void)gs_schema_folder_say(scan->report, &scan->report->warnings,
-                                       "the time limit ended the check of pending timers at %.*s", (int)next.length,
-                                       (const char *)next.bytes);
+            gs_schema_folder_say(scan->report, &scan->report->warnings,
+                                 "the time limit ended the check of pending timers at %.*s", (int)next.length,
+                                 (const char *)next.bytes);
             return true;
         }
         (void)snprintf(target, sizeof target, "/timers?limit=1000&cursor=%.*s", (int)next.length,
@@ -112,16 +112,13 @@ bool gs_schema_timers_check(struct gs_schema_client *client, const struct gs_dep
     const bool is_accepted = client->is_forced || deployment->returns_to.length > 0;
     struct scan scan = {.report = report, .broken = is_accepted ? &report->warnings : &report->errors};
     scan.risks = gs_arena_alloc(&scan.arena, ((size_t)deployment->stored->count + 1) * sizeof *scan.risks);
-    if (scan.risks == NULL) {
-        return gs_schema_client_fail(client, "out of memory");
-    }
     list_risks(deployment, &scan);
     const bool is_ok = scan.count == 0 || read_timers(client, &scan);
     for (const struct risk *risk = scan.risks; risk < scan.risks + scan.count; risk++) {
         if (risk->broken > NAMED_MAX) {
-            (void)gs_schema_folder_say(report, scan.broken, "%llu more timers of %s%s would fail",
-                                       (unsigned long long)(risk->broken - NAMED_MAX), gs_schema_file_label(risk->file),
-                                       risk->file->name);
+            gs_schema_folder_say(report, scan.broken, "%llu more timers of %s%s would fail",
+                                 (unsigned long long)(risk->broken - NAMED_MAX), gs_schema_file_label(risk->file),
+                                 risk->file->name);
         }
     }
     gs_arena_close(&scan.arena);

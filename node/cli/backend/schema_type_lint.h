@@ -4,7 +4,7 @@
 
 #include "node/cli/backend/schema_folder.h"
 
-/* Adds the findings for `type`, which was read from `directory`, to the folder's `traps`. Returns 0 or GS_ENOMEM. */
-int gs_schema_type_lint(const char *directory, const struct gs_schema_file *type, struct gs_schema_folder *folder);
+/* Adds the findings for `type`, which was read from `directory`, to the folder's `traps`. */
+void gs_schema_type_lint(const char *directory, const struct gs_schema_file *type, struct gs_schema_folder *folder);
 
 #endif

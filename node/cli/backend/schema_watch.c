@@ -82,33 +82,31 @@ static const char *line_of(struct gs_schema_watch *watch, enum gs_file_kind kind
 }
 
 /* Lists the stored definitions whose files have disappeared since `before`, or at the start since the last run. */
-static int list_removed(struct gs_schema_watch *watch, const struct gs_schema_folder *before,
-                        const struct gs_deployment *deployment, struct gs_schema_folder *removed) {
+static void list_removed(struct gs_schema_watch *watch, const struct gs_schema_folder *before,
+                         const struct gs_deployment *deployment, struct gs_schema_folder *removed) {
     const char *last = watch->first_load == GS_SCHEMAS_LOADING ? (const char *)watch->record.bytes : "";
-    int error = watch->record.failed;
-    for (uint32_t i = 0; error == 0 && i < deployment->stored->count; i++) {
+    for (uint32_t i = 0; i < deployment->stored->count; i++) {
         const struct gs_schema_file *old = &deployment->stored->files[i];
         if (gs_schema_folder_find(deployment->folder, old) == NULL &&
             (gs_schema_folder_find(before, old) != NULL ||
              strstr(last, line_of(watch, old->kind, old->name, old->definition)) != NULL)) {
-            error = gs_schema_folder_add(removed, old->kind, gs_characters_of(old->name), (struct gs_slice){0});
+            gs_schema_folder_add(removed, old->kind, gs_characters_of(old->name), (struct gs_slice){0});
         }
     }
-    for (uint32_t i = 0; error == 0 && i < deployment->stored->table_count; i++) {
+    for (uint32_t i = 0; i < deployment->stored->table_count; i++) {
         const struct gs_schema_table *old = &deployment->stored->tables[i];
         if (gs_schema_folder_find_table(deployment->folder, old->name) == NULL &&
             (gs_schema_folder_find_table(before, old->name) != NULL ||
              strstr(last, line_of(watch, GS_FILE_TABLE, old->name, old->parts)) != NULL)) {
-            error = gs_schema_folder_add_table(removed, gs_characters_of(old->name), (struct gs_slice){0});
+            gs_schema_folder_add_table(removed, gs_characters_of(old->name), (struct gs_slice){0});
         }
     }
-    return error;
 }
 
 /* Unless `is_complete`, the earlier lines stay, because an invalid file keeps its earlier version. */
 static void save_record(struct gs_schema_watch *watch, const struct gs_schema_folder *folder, bool is_complete) {
     struct gs_buffer *out = &watch->record;
-    out->length = is_complete || out->failed != 0 ? 0 : strnlen((const char *)out->bytes, out->length);
+    out->length = is_complete ? 0 : strnlen((const char *)out->bytes, out->length);
     for (uint32_t i = 0; i < folder->count; i++) {
         gs_buffer_text(out, line_of(watch, folder->files[i].kind, folder->files[i].name, folder->files[i].definition));
     }
@@ -185,11 +183,12 @@ static bool apply(struct gs_schema_watch *watch, struct gs_schema_client *client
         struct gs_schema_folder removed = {0};
         const struct gs_deployment deployment = {.folder = folder, .stored = &stored, .removed = &removed};
         char id[GS_REVISION_ID_SIZE];
-        is_stored = gs_revision_read_stored(client, &stored, &(bool){false}) &&
-                    validate(watch, client, &stored, folder) &&
-                    (list_removed(watch, before, &deployment, &removed) == 0 ||
-                     gs_schema_client_fail(client, "out of memory")) &&
-                    keeps_timers(client, &deployment) &&
+        is_stored =
+            gs_revision_read_stored(client, &stored, &(bool){false}) && validate(watch, client, &stored, folder);
+        if (is_stored) {
+            list_removed(watch, before, &deployment, &removed);
+        }
+        is_stored = is_stored && keeps_timers(client, &deployment) &&
                     (folder->count + folder->table_count + removed.count + removed.table_count == 0 ||
                      gs_revision_deploy(client, &deployment, id));
         is_ok = is_stored && log_outcome(before, &deployment);
@@ -211,10 +210,8 @@ static struct gs_http_client *connect_to_node(const struct gs_schema_watch *watc
     const bool has_token = !watch->config->auth_off && gs_development_mint_token(watch->config, &token) == 0;
     struct gs_http_client *http = gs_http_client_new(watch->url, has_token ? (const char *)token.bytes : NULL);
     gs_buffer_close(&token);
-    if (http != NULL) {
-        gs_http_client_bypass_proxy(http);
-        gs_http_client_name_shard(http, watch->config->shard);
-    }
+    gs_http_client_bypass_proxy(http);
+    gs_http_client_name_shard(http, watch->config->shard);
     return http;
 }
 
@@ -235,7 +232,7 @@ static enum gs_schema_load load(struct gs_schema_watch *watch, struct gs_folder_
         (void)report(watch, problem.detail);
     } else if (!is_same(stamp, gs_schema_folder_stamp(client.directory))) {
         result = GS_SCHEMAS_LOADING;
-    } else if (client.http == NULL || gs_schema_lint(client.directory, NULL, &folder) != 0) {
+    } else if (gs_schema_lint(client.directory, NULL, &folder) != 0) {
         (void)report(watch, "out of memory");
     } else if (report_errors(watch, &folder)) {
         log_warnings(&folder.warnings);

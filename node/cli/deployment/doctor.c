@@ -94,10 +94,10 @@ static void check_shard(struct doctor *doctor, bool probes) {
 
 /* An unreachable URL is a finding, which the request itself reports. */
 static int check_cluster(struct doctor *doctor, bool probes) {
-    struct gs_layout layout = {0};
-    (void)gs_layout_read(doctor->shards.url, doctor->shards.token, 5, &layout, &(struct gs_problem){0});
+    struct gs_sharding sharding = {0};
+    (void)gs_sharding_read(doctor->shards.url, doctor->shards.token, 5, &sharding, &(struct gs_problem){0});
     doctor->regions.length = doctor->findings.length = 0;
-    const int status = gs_shards_select_in(&doctor->shards, &layout);
+    const int status = gs_shards_select_in(&doctor->shards, &sharding);
     while (status == 0 && gs_shards_next(&doctor->shards)) {
         check_shard(doctor, probes);
     }

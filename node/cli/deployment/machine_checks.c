@@ -149,11 +149,9 @@ static bool is_running(const struct gs_serve_config *config) {
     struct gs_buffer value = {0};
     snprintf(url, sizeof url, "http://%s%s", config->server_addr[0] == ':' ? "127.0.0.1" : "", config->server_addr);
     struct gs_http_client *client = gs_http_client_new(url, NULL);
-    if (client != NULL) {
-        gs_http_client_limit(client, 2);
-        gs_http_client_bypass_proxy(client);
-        (void)gs_http_client_json(client, "GET", "/health/live", (struct gs_slice){0}, &answer, &value, NULL);
-    }
+    gs_http_client_limit(client, 2);
+    gs_http_client_bypass_proxy(client);
+    (void)gs_http_client_json(client, "GET", "/health/live", (struct gs_slice){0}, &answer, &value, NULL);
     const bool runs = gs_slice_is(gs_map_text(gs_contents_of(&value), "region"), config->region);
     gs_http_client_free(client);
     gs_buffer_close(&answer.body);

@@ -107,9 +107,6 @@ static int read_line(char *line, struct gs_region_list *list, struct gs_problem 
 int gs_region_list_read(const char *path, struct gs_region_list *list, struct gs_problem *problem) {
     int error = gs_file_read(path, GS_SETTINGS_FILE_MAX, &list->text, problem);
     gs_buffer_byte(&list->text, '\n');
-    if (error == 0 && list->text.failed != 0) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
     struct gs_slice text = gs_contents_of(&list->text);
     for (unsigned number = 1; error == 0 && text.length > 0; number++) {
         char *line = (char *)list->text.bytes + (text.bytes - list->text.bytes);

@@ -63,9 +63,6 @@ static int read_file(struct setup *setup, const char *region, const char *name, 
 }
 
 static int create(struct setup *setup, const char *region, const char *name, const struct gs_buffer *text) {
-    if (text->failed != 0) {
-        return gs_problem_set(&setup->problem, text->failed, NULL, "out of memory");
-    }
     return has_file(setup, region, name)
                ? 0
                : gs_file_write_secret(setup->path, text->bytes, text->length, &setup->problem);
@@ -326,13 +323,12 @@ static int write_node_settings(struct setup *setup, const struct gs_listed_regio
     gs_buffer_byte(&seeds, '\0');
     const struct change changes[] = {{"DATABASE_URL", region->database_url},
                                      {"GS_REGION", region->name},
-                                     {"GS_SEEDS", seeds.failed == 0 ? (const char *)seeds.bytes : ""},
+                                     {"GS_SEEDS", (const char *)seeds.bytes},
                                      {"GOSSIP_ADDR", strrchr(region->address, ':')},
                                      {"GS_ADVERTISE_ADDR", region->address},
                                      {"GS_PUBLIC_URL", region->url},
                                      {"GS_SUSPEND_AFTER", NULL},
                                      {"GS_FENCE_AFTER", NULL}};
-    text.failed = seeds.failed;
     edit(gs_contents_of(&setup->template), changes, count >= 3 ? 6 : 8, &text);
     const int error = write_settings(setup, region->name, "globalstate.env", &text);
     gs_buffer_close(&seeds);

@@ -35,8 +35,7 @@ static uint32_t see_number(struct gs_export_column *column, const struct gs_expo
     struct gs_buffer buffer = {0};
     gs_json_write(value, &buffer);
     struct gs_slice json = gs_slice_make(buffer.bytes, buffer.length);
-    bool is_safe = buffer.failed == 0 &&
-                   (!is_long_integer(value, json) || (!style->is_for_excel && json.bytes[json.length - 1] != '0'));
+    bool is_safe = (!is_long_integer(value, json) || (!style->is_for_excel && json.bytes[json.length - 1] != '0'));
     column->has_other_numbers |= !gs_sheet_is_serial(json);
     gs_buffer_close(&buffer);
     return is_safe ? NUMBER : NUMBER | VALUE;
@@ -88,21 +87,14 @@ static uint32_t find(struct gs_export_columns *columns, const char *pointer) {
     return columns->count;
 }
 
-static int find_or_add(struct gs_export_columns *columns, const char *pointer, uint32_t *ret_column) {
+static void find_or_add(struct gs_export_columns *columns, const char *pointer, uint32_t *ret_column) {
     uint32_t column = find(columns, pointer);
     if (column == columns->count) {
-        if (gs_array_grow(NULL, &columns->columns, columns->count, &columns->capacity, 64, sizeof *columns->columns) !=
-            0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &columns->columns, columns->count, &columns->capacity, 64, sizeof *columns->columns);
         columns->columns[column] = (struct gs_export_column){.pointer = strdup(pointer)};
-        if (columns->columns[column].pointer == NULL) {
-            return GS_ENOMEM;
-        }
         columns->count++;
     }
     *ret_column = column;
-    return 0;
 }
 
 static void append_name(struct gs_buffer *pointer, struct gs_slice name) {
@@ -123,7 +115,7 @@ static bool has_members(struct gs_slice value) {
 }
 
 /* Receives each value that has a cell. `root` is the index of the column of its top-level field. */
-typedef int (*visit_fn)(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value);
+typedef void (*visit_fn)(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value);
 
 struct walk {
     struct gs_export_columns *columns;
@@ -133,70 +125,62 @@ struct walk {
 };
 
 /* The column of a field of the root; false if it has none, so that its members have. */
-static int take_root(struct walk *walk, uint32_t *ret_root) {
+static void take_root(struct walk *walk, uint32_t *ret_root) {
     const char *pointer = (const char *)walk->pointer.bytes;
     if (walk->may_add) {
-        return find_or_add(walk->columns, pointer, ret_root);
+        find_or_add(walk->columns, pointer, ret_root);
+    } else {
+        *ret_root = find(walk->columns, pointer);
     }
-    *ret_root = find(walk->columns, pointer);
-    return 0;
 }
 
-static int visit_members(struct walk *walk, struct gs_slice map, uint32_t root) {
+static void visit_members(struct walk *walk, struct gs_slice map, uint32_t root) {
     struct gs_reader reader;
     size_t begin = walk->pointer.length;
     gs_reader_init(&reader, map.bytes, map.length);
     reader.nodes_left = UINT32_MAX;
-    int error = 0;
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && error == 0; left--) {
+    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
         struct gs_slice value = gs_skip_value(&reader);
         append_name(&walk->pointer, name);
         gs_buffer_byte(&walk->pointer, '\0');
-        error = walk->pointer.failed;
-        if (error == 0 && begin == 0) {
-            error = take_root(walk, &root);
+        if (begin == 0) {
+            take_root(walk, &root);
         }
         const struct gs_export_columns *columns = walk->columns;
-        bool is_whole = error == 0 && begin == 0 && root < columns->count && columns->columns[root].is_whole;
-        if (error == 0 && has_members(value) && !is_whole) {
+        bool is_whole = begin == 0 && root < columns->count && columns->columns[root].is_whole;
+        if (has_members(value) && !is_whole) {
             walk->pointer.length--;
-            error = visit_members(walk, value, root);
-        } else if (error == 0) {
-            error = walk->visit(walk->columns, (const char *)walk->pointer.bytes, root, value);
+            visit_members(walk, value, root);
+        } else {
+            walk->visit(walk->columns, (const char *)walk->pointer.bytes, root, value);
         }
         walk->pointer.length = begin;
     }
-    return error;
 }
 
-static int see(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value) {
+static void see(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value) {
     uint32_t column = 0;
     if (columns->columns[root].is_whole) {
         columns->columns[root].kinds |= kind_of(&columns->columns[root], columns->style, value);
-        return 0;
+        return;
     }
-    int error = find_or_add(columns, pointer, &column);
-    if (error != 0) {
-        return error;
-    }
+    find_or_add(columns, pointer, &column);
     if (!columns->columns[column].is_used && column != root) {
         columns->columns[root].parts++;
         columns->columns[root].is_whole = columns->columns[root].parts > PARTS_MAX;
     }
     columns->columns[column].is_used = true;
     columns->columns[column].kinds |= kind_of(&columns->columns[column], columns->style, value);
-    return 0;
 }
 
-int gs_export_columns_see(struct gs_export_columns *columns, const struct gs_export_style *style,
-                          struct gs_slice state) {
+void gs_export_columns_see(struct gs_export_columns *columns, const struct gs_export_style *style,
+                           struct gs_slice state) {
     columns->style = style;
     struct walk walk = {.columns = columns, .visit = see, .may_add = true};
     columns->hint = 0;
-    int error = visit_members(&walk, state, 0);
+    visit_members(&walk, state, 0);
     gs_buffer_close(&walk.pointer);
-    return error;
 }
 
 static int compare(const void *a, const void *b) {
@@ -215,7 +199,7 @@ static bool is_part(struct gs_export_columns *columns, const char *pointer) {
     return false;
 }
 
-int gs_export_columns_settle(struct gs_export_columns *columns) {
+void gs_export_columns_settle(struct gs_export_columns *columns) {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < columns->count; i++) {
         struct gs_export_column *column = &columns->columns[i];
@@ -237,7 +221,6 @@ int gs_export_columns_settle(struct gs_export_columns *columns) {
         qsort(columns->columns, kept, sizeof *columns->columns, compare);
     }
     columns->cells = calloc((size_t)kept + 1, sizeof *columns->cells);
-    return columns->cells != NULL ? 0 : GS_ENOMEM;
 }
 
 /* Returns true if all cells must be JSON, because the values have mixed types or the field's name ends in ":json". */
@@ -260,10 +243,14 @@ static void write_cell(struct gs_slice text, char separator, struct gs_buffer *o
         return;
     }
     gs_buffer_byte(out, '"');
+    const size_t start = out->length;
+    uint8_t *to = gs_buffer_reserve(out, 2 * text.length);
+    size_t length = 0;
     for (size_t i = 0; i < text.length; i++) {
-        gs_buffer_text(out, text.bytes[i] == '"' ? "\"" : "");
-        gs_buffer_byte(out, text.bytes[i]);
+        to[length] = to[length + 1] = text.bytes[i];
+        length += text.bytes[i] == '"' ? 2 : 1;
     }
+    out->length = start + length;
     gs_buffer_byte(out, '"');
 }
 
@@ -276,12 +263,10 @@ static void write_name(const struct gs_export_column *column, const struct gs_ex
         gs_buffer_byte(&name, (uint8_t)(*at == '/' ? '.' : *at));
     }
     gs_buffer_byte(&name, '\0');
-    if (name.failed == 0) {
-        gs_import_pointer((const char *)name.bytes, false, &back);
-    }
+    gs_import_pointer((const char *)name.bytes, false, &back);
     size_t length = strlen(column->pointer);
     bool has_blanks = gs_sheet_trim(gs_slice_make(column->pointer, length)).length != length;
-    bool is_plain = !has_blanks && back.failed == 0 && name.length > 1 &&
+    bool is_plain = !has_blanks && name.length > 1 &&
                     gs_slice_is(gs_slice_make(back.bytes, back.length), column->pointer) &&
                     strcasecmp((const char *)name.bytes, style->id) != 0 &&
                     !gs_spelled_needs_apostrophe(gs_slice_make(name.bytes, name.length - 1));
@@ -315,7 +300,6 @@ static void write_text(struct gs_slice text, char separator, struct gs_buffer *o
     gs_buffer_byte(&marked, '\'');
     gs_buffer_append(&marked, text.bytes, text.length);
     write_cell(gs_slice_make(marked.bytes, marked.length), separator, out);
-    out->failed = out->failed != 0 ? out->failed : marked.failed;
     gs_buffer_close(&marked);
 }
 
@@ -339,7 +323,6 @@ static void write_escaped(struct gs_slice json, char separator, struct gs_buffer
         i += size;
     }
     write_cell(gs_slice_make(plain.bytes, plain.length), separator, out);
-    out->failed = out->failed != 0 ? out->failed : plain.failed;
     gs_buffer_close(&plain);
 }
 
@@ -352,6 +335,10 @@ static void write_value(const struct gs_export_column *column, const struct gs_e
         return;
     }
     gs_json_write(value, &json);
+    if (kind == GS_KIND_MAP && json.length == 2 && !is_mixed(column)) { /* {} is also an empty SQL array */
+        json.length = 1;
+        gs_buffer_text(&json, " }");
+    }
     for (size_t i = 0; kind == GS_KIND_DOUBLE && !is_mixed(column) && i < json.length; i++) {
         json.bytes[i] = json.bytes[i] == '.' ? (uint8_t)style->mark : json.bytes[i];
     }
@@ -363,7 +350,7 @@ static void write_value(const struct gs_export_column *column, const struct gs_e
     if (kind == GS_KIND_DOUBLE && gs_sheet_may_be_list(gs_slice_make(json.bytes, json.length), style->separator)) {
         gs_buffer_byte(&json, '0');
     }
-    if (style->is_for_excel && json.failed == 0 && is_long_integer(value, gs_slice_make(json.bytes, json.length))) {
+    if (style->is_for_excel && is_long_integer(value, gs_slice_make(json.bytes, json.length))) {
         gs_buffer_byte(out, '\'');
     }
     bool is_null = kind == GS_KIND_NIL && !is_mixed(column);
@@ -374,16 +361,14 @@ static void write_value(const struct gs_export_column *column, const struct gs_e
         write_cell(is_null ? gs_slice_make("(null)", 6) : gs_slice_make(json.bytes, json.length), style->separator,
                    out);
     }
-    out->failed = out->failed != 0 ? out->failed : json.failed;
     gs_buffer_close(&json);
 }
 
-static int place(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value) {
+static void place(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value) {
     uint32_t column = root < columns->count && columns->columns[root].is_whole ? root : find(columns, pointer);
     if (column < columns->count) {
         columns->cells[column] = value;
     }
-    return 0;
 }
 
 /* Returns true for an id that a spreadsheet would change, such as 007, 1-2 or twenty digits. */
@@ -397,12 +382,12 @@ static bool is_changed(struct gs_slice id) {
     return !is_plain_number && (gs_spelled_needs_apostrophe(id) || gs_spelled_date_read(id, GS_DAY_FIRST, date));
 }
 
-int gs_export_write_row(struct gs_export_columns *columns, const struct gs_export_style *style, struct gs_slice id,
-                        struct gs_slice state, struct gs_buffer *out) {
+void gs_export_write_row(struct gs_export_columns *columns, const struct gs_export_style *style, struct gs_slice id,
+                         struct gs_slice state, struct gs_buffer *out) {
     struct walk walk = {.columns = columns, .visit = place};
     columns->hint = 0;
     memset(columns->cells, 0, ((size_t)columns->count + 1) * sizeof *columns->cells);
-    int error = visit_members(&walk, state, 0);
+    visit_members(&walk, state, 0);
     gs_buffer_close(&walk.pointer);
     const bool is_type = gs_sheet_type_read(id, &(struct gs_sheet_type){});
     const bool is_summary = gs_sheet_id_is_total(id) || gs_sheet_is_name(id, "average");
@@ -415,7 +400,6 @@ int gs_export_write_row(struct gs_export_columns *columns, const struct gs_expor
         }
     }
     gs_buffer_text(out, "\r\n");
-    return error != 0 ? error : out->failed;
 }
 
 void gs_export_columns_close(struct gs_export_columns *columns) {

@@ -38,17 +38,16 @@ struct gs_export_style {
     bool is_for_excel;
 };
 
-/* Adds the table columns that are needed to export one aggregate's `state`, a canonical MessagePack map. Returns 0 or
- * GS_ENOMEM. */
-int gs_export_columns_see(struct gs_export_columns *columns, const struct gs_export_style *style,
-                          struct gs_slice state);
-/* Finalizes the columns after all states were added. Returns 0 or GS_ENOMEM. */
-int gs_export_columns_settle(struct gs_export_columns *columns);
+/* Adds the table columns that are needed to export one aggregate's `state`, a canonical MessagePack map. */
+void gs_export_columns_see(struct gs_export_columns *columns, const struct gs_export_style *style,
+                           struct gs_slice state);
+/* Finalizes the columns after all states were added. */
+void gs_export_columns_settle(struct gs_export_columns *columns);
 void gs_export_write_header(const struct gs_export_columns *columns, const struct gs_export_style *style,
                             struct gs_buffer *out);
-/* Appends the row of one aggregate. Returns 0 or GS_ENOMEM. */
-int gs_export_write_row(struct gs_export_columns *columns, const struct gs_export_style *style, struct gs_slice id,
-                        struct gs_slice state, struct gs_buffer *out);
+/* Appends the row of one aggregate. */
+void gs_export_write_row(struct gs_export_columns *columns, const struct gs_export_style *style, struct gs_slice id,
+                         struct gs_slice state, struct gs_buffer *out);
 void gs_export_columns_close(struct gs_export_columns *columns);
 
 #endif

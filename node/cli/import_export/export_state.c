@@ -1,5 +1,6 @@
-/* `globalstate export-state` writes all aggregates of a type as a table or as JSON lines, which `globalstate import`
+/* `globalstate export-state` writes the aggregates of one moment as tables or as JSON lines, which `globalstate import`
  * can read. For a table, the states first go to a temporary file, because the columns are known only at the end. */
+#include "gossip/batch.h"
 #include "node/base/clock.h"
 #include "node/base/items.h"
 #include "node/base/system/file.h"
@@ -7,6 +8,7 @@
 #include "node/cli/command_line.h"
 #include "node/cli/connection.h"
 #include "node/cli/import_export/export_columns.h"
+#include "node/cli/import_export/export_summary.h"
 #include "node/cli/import_export/import_fields.h"
 #include "node/cli/options.h"
 #include "node/cli/request.h"
@@ -16,6 +18,7 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
+#include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -23,18 +26,23 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-enum { PAGE = 1000, RETRY_MS_MAX = 60000, PAUSE_MS = 200 };
+enum { PAGE = 1000, RETRY_MS_MAX = 60000, PAUSE_MS = 200, TYPES_MAX = 1000, NAME_SIZE = 129 };
 
 struct exporting {
     struct gs_cli_client client;
     struct gs_shards shards;
-    const char *type;
-    bool is_table;
-    bool values_only; /* without the used names */
+    char moments[GS_SHARDS_MAX][NAME_SIZE];
+    struct gs_buffer types; /* a map whose keys are the selected types */
+    const char *path, *format;
+    bool is_all, is_folder, is_table;
+    bool values_only; /* without the notations */
+    struct gs_export_summary summary;
     struct gs_export_style style;
+
+    char type[NAME_SIZE]; /* the one that is being written */
+    bool has_homes;
     FILE *out;
-    uint64_t count;
-    FILE *kept; /* a table's temporary file of length-prefixed canonical values */
+    FILE *kept; /* a table's temporary file: for each row two lengths, the id and the canonical state */
     struct gs_export_columns columns;
 };
 
@@ -43,11 +51,24 @@ static int complain(const struct exporting *exporting, int error) {
     return gs_cli_fail("export-state", "%s", error == GS_EIO ? strerror(errno) : gs_error_message(error));
 }
 
-/* An item's state; for one without fields {"gs.empty":true}, because a row with nothing but an id is not imported. */
-static struct gs_slice state_of(struct gs_slice item) {
+/* Takes one pass, because each lookup would skip the state again. A state without fields becomes {"gs.empty":true},
+ * because a row with nothing but an id is not imported. */
+static struct gs_export_item read_item(struct gs_slice map) {
     static const char empty[] = "\x81\xa8" GS_IMPORT_EMPTY "\xc3";
-    struct gs_slice state = gs_map_get(item, "state");
-    return state.length > 1 ? state : gs_slice_make(empty, sizeof empty - 1);
+    struct gs_export_item item = {};
+    for (struct gs_items each = gs_items_of(map); gs_items_next(&each);) {
+        *(gs_slice_is(each.name, "aggregateId")   ? &item.id
+          : gs_slice_is(each.name, "state")       ? &item.state
+          : gs_slice_is(each.name, "expiresAt")   ? &item.expiry
+          : gs_slice_is(each.name, "home")        ? &item.home
+          : gs_slice_is(each.name, "vectorClock") ? &item.vector
+          : gs_slice_is(each.name, "version")     ? &item.version
+          : gs_slice_is(each.name, "rights")      ? &item.rights
+          : gs_slice_is(each.name, "conflicts")   ? &item.conflicts
+                                                  : &(struct gs_slice){}) = each.value;
+    }
+    item.state = item.state.length > 1 ? item.state : gs_slice_make(empty, sizeof empty - 1);
+    return item;
 }
 
 /* {"id":…, and the state's members}. */
@@ -73,113 +94,97 @@ static int write_line(struct exporting *exporting, struct gs_slice id, struct gs
     return 0;
 }
 
-static int spool(struct exporting *exporting, struct gs_slice item, struct gs_slice state) {
-    int error = gs_export_columns_see(&exporting->columns, &exporting->style, state);
-    if (error == 0 && (fwrite(&item.length, sizeof item.length, 1, exporting->kept) != 1 ||
-                       fwrite(item.bytes, 1, item.length, exporting->kept) != item.length)) {
-        error = GS_EIO;
+static int spool(struct exporting *exporting, struct gs_slice id, struct gs_slice state) {
+    const size_t lengths[] = {id.length, state.length};
+    gs_export_columns_see(&exporting->columns, &exporting->style, state);
+    if (fwrite(lengths, sizeof lengths, 1, exporting->kept) != 1 ||
+        fwrite(id.bytes, id.length, 1, exporting->kept) != 1 ||
+        fwrite(state.bytes, state.length, 1, exporting->kept) != 1) {
+        return complain(exporting, GS_EIO);
     }
-    return error != 0 ? complain(exporting, error) : 0;
+    return 0;
 }
 
-/* Appends a copy of the item whose state has the used names as one more field. */
-static void add_names(struct gs_slice item, struct gs_slice names, struct gs_buffer *out) {
-    const struct gs_slice id = gs_map_get(item, "aggregateId");
-    const struct gs_slice state = state_of(item);
-    struct gs_reader reader;
-    gs_reader_init(&reader, state.bytes, state.length);
-    reader.nodes_left = UINT32_MAX;
-    gs_write_map(out, 2);
-    gs_write_str(out, "aggregateId", strlen("aggregateId"));
-    gs_buffer_append(out, id.bytes, id.length);
-    gs_write_str(out, "state", strlen("state"));
-    gs_write_map(out, gs_read_map(&reader, UINT32_MAX) + 1);
-    gs_buffer_append(out, reader.at, (size_t)(reader.end - reader.at));
-    gs_write_str(out, GS_IMPORT_NAMES, strlen(GS_IMPORT_NAMES));
-    gs_buffer_append(out, names.bytes, names.length);
-}
-
-static int take_items(struct exporting *exporting, struct gs_slice page) {
-    struct gs_items lists = gs_show_items(page, "usedNames");
-    struct gs_buffer extended = {0};
+/* Writes an item's state, with the notations as further fields. */
+static int take_item(struct exporting *exporting, struct gs_slice map, struct gs_slice hidden) {
+    const struct gs_export_item item = read_item(map);
+    const char *const names[] = {GS_IMPORT_NAMES, GS_IMPORT_TYPES, GS_IMPORT_EXPIRY};
+    const struct gs_slice values[] = {gs_map_get(hidden, "usedNames"), gs_map_get(hidden, "types"), item.expiry};
+    const struct gs_slice id = gs_item_text(item.id);
+    const struct gs_slice state = item.state;
+    struct gs_buffer row = {};
     int status = 0;
-    for (struct gs_items each = gs_show_items(page, "items"); status == 0 && gs_items_next(&each);) {
-        struct gs_slice item = each.value;
-        struct gs_slice names = gs_items_next(&lists) ? lists.value : (struct gs_slice){0};
-        if (names.length > 1) {
-            extended.length = 0;
-            add_names(item, names, &extended);
-            item = gs_slice_make(extended.bytes, extended.length);
+    gs_buffer_append(&row, state.bytes, state.length);
+    for (size_t i = 0; !exporting->values_only && status == 0 && i < sizeof names / sizeof *names; i++) {
+        if (gs_map_get(state, names[i]).length > 0) {
+            status = gs_cli_fail("export-state", "%s/%.*s has a field named \"%s\"; rename it, or use --values-only",
+                                 exporting->type, (int)id.length, (const char *)id.bytes, names[i]);
+        } else if (values[i].length > 1) {
+            gs_items_set(&row, gs_characters_of(names[i]), values[i]);
         }
-        if (extended.failed != 0) {
-            status = complain(exporting, GS_ENOMEM);
-            break;
-        }
-        struct gs_slice state = state_of(item);
-        exporting->count++;
-        status = exporting->is_table ? spool(exporting, item, state)
-                                     : write_line(exporting, gs_map_text(item, "aggregateId"), state);
     }
-    gs_buffer_close(&extended);
+    gs_export_summary_see(&exporting->summary, &item, hidden);
+    exporting->has_homes |= item.home.length > 0;
+    status = status != 0 ? status : (exporting->is_table ? spool : write_line)(exporting, id, gs_contents_of(&row));
+    gs_buffer_close(&row);
     return status;
 }
 
-/* Fetches one page. After the first page, it retries while the node is briefly unavailable. */
-static long ask(struct gs_cli_client *client, const char *path, bool is_first) {
-    const uint64_t end = gs_mono_ms() + (is_first ? 0 : RETRY_MS_MAX);
+/* Returns the exit status. It waits for a busy node and, once the export has its moment, for an unavailable one. */
+static int ask(struct exporting *exporting, const char *path, bool has_moment) {
+    struct gs_cli_client *client = &exporting->client;
+    const uint64_t end = gs_mono_ms() + RETRY_MS_MAX;
     while ((gs_cli_send(client, "GET", NULL, "%s", path) == 0 || gs_http_may_try_again(0, client->answer.status)) &&
-           gs_mono_ms() < end) {
+           (has_moment || gs_slice_is(gs_map_text(client->json, "code"), "overloaded")) && gs_mono_ms() < end) {
         gs_cli_pause(PAUSE_MS);
     }
-    return client->answer.status;
+    return gs_cli_check(client);
 }
 
-/* Fetches all pages. */
+/* Fetches all pages of the current type in the current shard. */
 static int fetch(struct exporting *exporting) {
-    struct gs_cli_client *client = &exporting->client;
-    struct gs_buffer path = {0};
-    struct gs_slice next = {0};
+    struct gs_buffer path = {};
+    struct gs_slice next = {};
     int status = 0;
     do {
         path.length = 0;
-        gs_buffer_printf(&path, "/state/%s?limit=%d%s%.*s", exporting->type, PAGE, next.length > 0 ? "&cursor=" : "",
-                         (int)next.length, next.length > 0 ? (const char *)next.bytes : "");
-        gs_buffer_text(&path, exporting->values_only ? "" : "&usedNames=true");
+        gs_buffer_printf(&path, "/state/%s?limit=%d&moment=%s%s", exporting->type, PAGE,
+                         exporting->moments[exporting->shards.current.index], next.length > 0 ? "&cursor=" : "");
+        gs_buffer_append(&path, next.bytes, next.length);
         gs_buffer_byte(&path, '\0');
-        if (path.failed != 0 || ask(client, (const char *)path.bytes, next.length == 0) == 0) {
-            status = gs_cli_fail("export-state", "%s", path.failed != 0 ? "out of memory" : client->problem.detail);
-        } else if (client->answer.status != 200) {
-            char why[GS_PROBLEM_DETAIL_MAX];
-            gs_http_answer_refusal(&client->answer, why, sizeof why);
-            status = gs_cli_fail("export-state", "%s returned %s", exporting->shards.url, why);
-        } else if (gs_cli_check(client) != 0) {
-            status = 1;
-        } else {
-            status = take_items(exporting, client->json);
-            next = gs_map_text(client->json, "next");
+        status = ask(exporting, (const char *)path.bytes, true);
+        const struct gs_slice page = exporting->client.json;
+        struct gs_items hidden = gs_show_items(page, "hidden");
+        for (struct gs_items each = gs_show_items(page, "items");
+             status == 0 && gs_items_next(&each) && gs_items_next(&hidden);) {
+            status = take_item(exporting, each.value, hidden.value);
         }
+        exporting->summary.erased += gs_show_number(page, "erased");
+        next = gs_map_text(page, "next");
     } while (status == 0 && next.length > 0);
     gs_buffer_close(&path);
     return status;
 }
 
-/* A token without the scope admin cannot list timers, and gets no warning. */
-static void warn_about_timers(struct exporting *exporting) {
-    if (gs_cli_send(&exporting->client, "GET", NULL, "/timers?limit=1&type=%s", exporting->type) == 200) {
-        const struct gs_slice page = exporting->client.json;
-        if (gs_show_items(page, "items").left > 0 || gs_map_text(page, "next").length > 0) {
-            gs_print_to(stderr,
-                        "warning: aggregates of type %s have pending timers, which the export omits; GET "
-                        "/timers?type=%s lists them\n",
-                        exporting->type, exporting->type);
-        }
-    }
+static void select_type(struct exporting *exporting, struct gs_slice type) {
+    gs_items_set(&exporting->types, type, gs_slice_make("\xc3", 1));
 }
 
-static int fetch_shards(struct exporting *exporting) {
+static int take_moment(struct exporting *exporting) {
+    const int status = ask(exporting, "/state?moment=now", false);
+    const struct gs_slice list = exporting->client.json;
+    gs_show_text(list, "moment", exporting->moments[exporting->shards.current.index], NAME_SIZE);
+    for (struct gs_items each = gs_show_items(list, "types"); exporting->is_all && gs_items_next(&each);) {
+        select_type(exporting, gs_map_text(each.value, "aggregateType"));
+    }
+    return exporting->is_all && gs_show_flag(list, "truncated")
+               ? gs_cli_fail("export-state", "the game has more than %d types; name them with --type", TYPES_MAX)
+               : status;
+}
+
+static int in_each_shard(struct exporting *exporting, int (*step)(struct exporting *exporting)) {
     while (gs_shards_next(&exporting->shards)) {
-        gs_shards_record(&exporting->shards, fetch(exporting));
-        warn_about_timers(exporting);
+        gs_shards_record(&exporting->shards, step(exporting));
     }
     return gs_shards_finish(&exporting->shards, "the export is incomplete; " GS_SHARDS_REPEAT);
 }
@@ -198,25 +203,23 @@ static void flush_row(FILE *stream, bool is_terminal, struct gs_buffer *row) {
 static int write_table(struct exporting *exporting) {
     struct gs_buffer out = {0};
     struct gs_buffer item = {0};
-    size_t length = 0;
+    size_t lengths[2];
     bool is_terminal = isatty(fileno(exporting->out)) == 1;
-    int error = gs_export_columns_settle(&exporting->columns);
+    gs_export_columns_settle(&exporting->columns);
     gs_buffer_text(&out, exporting->style.is_for_excel ? "\xef\xbb\xbf" : ""); /* Excel needs this BOM */
-    if (error == 0) {
-        gs_export_write_header(&exporting->columns, &exporting->style, &out);
-        flush_row(exporting->out, is_terminal, &out);
-    }
-    error = error == 0 && fseek(exporting->kept, 0, SEEK_SET) != 0 ? GS_EIO : error;
-    while (error == 0 && fread(&length, sizeof length, 1, exporting->kept) == 1) {
+    gs_export_write_header(&exporting->columns, &exporting->style, &out);
+    flush_row(exporting->out, is_terminal, &out);
+    int error = fseek(exporting->kept, 0, SEEK_SET) != 0 ? GS_EIO : 0;
+    while (error == 0 && fread(lengths, sizeof lengths, 1, exporting->kept) == 1) {
+        const size_t length = lengths[0] + lengths[1];
         item.length = 0;
         uint8_t *to = gs_buffer_reserve(&item, length);
-        if (to == NULL || fread(to, 1, length, exporting->kept) != length) {
-            error = to == NULL ? GS_ENOMEM : GS_EIO;
+        if (fread(to, 1, length, exporting->kept) != length) {
+            error = GS_EIO;
             break;
         }
-        struct gs_slice map = gs_slice_make(item.bytes, item.length);
-        error = gs_export_write_row(&exporting->columns, &exporting->style, gs_map_text(map, "aggregateId"),
-                                    state_of(map), &out);
+        gs_export_write_row(&exporting->columns, &exporting->style, gs_slice_make(to, lengths[0]),
+                            gs_slice_make(to + lengths[0], lengths[1]), &out);
         flush_row(exporting->out, is_terminal, &out);
     }
     gs_buffer_close(&out);
@@ -224,44 +227,100 @@ static int write_table(struct exporting *exporting) {
     return error != 0 ? complain(exporting, error) : 0;
 }
 
-/* Names a temporary file next to the output, so that a failure leaves the output unchanged. A pipe or a device is
- * written directly. */
-static bool name_next(const char *path, char *ret_next, size_t size) {
+struct output {
+    char path[PATH_MAX], next[PATH_MAX + sizeof ".next"];
+};
+
+/* Makes `type` the current one. Its output has a temporary file next to it, so that a failure leaves the output
+ * unchanged. A pipe or a device is written directly. */
+static struct output begin_type(struct exporting *exporting, struct gs_slice type) {
+    struct output output = {};
     struct stat about;
-    bool is_file = stat(path, &about) != 0 || S_ISREG(about.st_mode);
-    int length = snprintf(ret_next, size, "%s%s", path, is_file ? ".next" : "");
-    return length > 0 && (size_t)length < size;
+    (void)snprintf(exporting->type, NAME_SIZE, "%.*s", (int)type.length, (const char *)type.bytes);
+    if (exporting->is_folder) {
+        (void)snprintf(output.path, PATH_MAX, "%s/%s.%s", exporting->path, exporting->type, exporting->format);
+    } else if (exporting->path != NULL) {
+        (void)snprintf(output.path, PATH_MAX, "%s", exporting->path);
+    }
+    const bool is_file = exporting->path != NULL && (stat(output.path, &about) != 0 || S_ISREG(about.st_mode));
+    (void)snprintf(output.next, sizeof output.next, "%s%s", output.path, is_file ? ".next" : "");
+    return output;
 }
 
-static int run(struct exporting *exporting, const char *path) {
-    char next[PATH_MAX] = "";
-    if (path != NULL && !name_next(path, next, sizeof next)) {
-        return gs_cli_fail("export-state", "the path %s is too long", path);
-    }
-    exporting->out = path != NULL ? fopen(next, "w") : stdout;
+static int cannot_write(const char *path) {
+    return gs_cli_fail("export-state", "cannot write %s: %s", *path != '\0' ? path : "the output", strerror(errno));
+}
+
+static int write_type(struct exporting *exporting, const struct output *output) {
+    const uint64_t before = exporting->summary.aggregates;
+    exporting->out = exporting->path != NULL ? fopen(output->next, "w") : stdout;
     if (exporting->out == NULL) {
-        return gs_cli_fail("export-state", "cannot write %s: %s", path, strerror(errno));
+        return cannot_write(output->path);
     }
+    exporting->has_homes = false;
     exporting->kept = exporting->is_table ? tmpfile() : NULL;
-    int status = exporting->is_table && exporting->kept == NULL ? complain(exporting, GS_EIO) : fetch_shards(exporting);
+    int status =
+        exporting->is_table && exporting->kept == NULL ? complain(exporting, GS_EIO) : in_each_shard(exporting, fetch);
     status = status == 0 && exporting->is_table ? write_table(exporting) : status;
     bool is_written = fflush(exporting->out) == 0 && ferror(exporting->out) == 0;
-    is_written = (path == NULL || fclose(exporting->out) == 0) && is_written;
-    if (path != NULL && strcmp(next, path) != 0) {
-        is_written = is_written && (status != 0 || gs_file_commit(next, path, NULL) == 0);
-        (void)(status != 0 || !is_written ? unlink(next) : 0);
-    }
-    if (status == 0 && exporting->count == 0) {
+    is_written = (exporting->path == NULL || fclose(exporting->out) == 0) && is_written;
+    status = status == 0 && !is_written ? cannot_write(output->path) : status;
+    if (status == 0 && exporting->summary.aggregates == before) {
         gs_print_to(stderr, "no aggregates of type %s exist\n", exporting->type);
     }
-    if (status == 0 && !is_written) {
-        status =
-            gs_cli_fail("export-state", "cannot write %s: %s", path != NULL ? path : "the output", strerror(errno));
-    }
+    exporting->summary.types_with_homes += exporting->has_homes;
     if (exporting->kept != NULL) {
         (void)fclose(exporting->kept);
     }
     gs_export_columns_close(&exporting->columns);
+    return status;
+}
+
+/* A folder with the files of two exports would not be from one moment. */
+static int check_folder(const struct exporting *exporting) {
+    DIR *folder = mkdir(exporting->path, 0777) == 0 || errno == EEXIST ? opendir(exporting->path) : NULL;
+    if (folder == NULL) {
+        return cannot_write(exporting->path);
+    }
+    int status = 0;
+    for (const struct dirent *each; exporting->is_all && status == 0 && (each = readdir(folder)) != NULL;) {
+        const char *dot = strrchr(each->d_name, '.');
+        if (dot != NULL && strcmp(dot + 1, exporting->format) == 0 &&
+            gs_items_find(gs_contents_of(&exporting->types), gs_slice_make(each->d_name, (size_t)(dot - each->d_name)))
+                    .length == 0) {
+            status = gs_cli_fail("export-state",
+                                 "%s/%s would not be replaced, because the game has no aggregates of that type; remove "
+                                 "the file, or choose another folder",
+                                 exporting->path, each->d_name);
+        }
+    }
+    (void)closedir(folder);
+    return status;
+}
+
+/* No output is replaced before all are complete. */
+static int run(struct exporting *exporting) {
+    if (exporting->path != NULL && strlen(exporting->path) >= PATH_MAX - (2 * NAME_SIZE)) {
+        return gs_cli_fail("export-state", "the path %s is too long", exporting->path);
+    }
+    int status = in_each_shard(exporting, take_moment);
+    status = status == 0 && exporting->is_folder ? check_folder(exporting) : status;
+    const struct gs_items types = gs_items_of(gs_contents_of(&exporting->types));
+    for (struct gs_items each = types; status == 0 && gs_items_next(&each);) {
+        const struct output output = begin_type(exporting, each.name);
+        status = write_type(exporting, &output);
+    }
+    for (struct gs_items each = types; gs_items_next(&each);) {
+        const struct output output = begin_type(exporting, each.name);
+        if (strcmp(output.next, output.path) != 0 && status != 0) {
+            (void)unlink(output.next);
+        } else if (strcmp(output.next, output.path) != 0 && gs_file_commit(output.next, output.path, NULL) != 0) {
+            status = cannot_write(output.path);
+        }
+    }
+    if (status == 0) {
+        gs_export_summary_print(&exporting->summary, &exporting->client);
+    }
     return status;
 }
 
@@ -284,28 +343,36 @@ static bool read_style(const char *format, const char *sheet, struct exporting *
 }
 
 int gs_cli_export_state(int argc, char **argv) {
-    struct exporting exporting = {.shards = {.command = "export-state"}, .style = {.id = "id"}};
-    const char *format = "csv";
+    struct exporting exporting = {.shards = {.command = "export-state"}, .format = "csv", .style = {.id = "id"}};
+    const char *types[TYPES_MAX];
+    uint32_t type_count = 0;
     const char *sheet = NULL;
-    const char *out = NULL;
     struct gs_option options[] = {
-        {"type", "aggregate type (required)", .value = &exporting.type},
-        {"values-only", "omit the used `once` names, which keep rewards from being paid again",
+        {"type", "aggregate type; can be repeated", .value = types, .max = TYPES_MAX, .count = &type_count},
+        {"all", "export every type that the token covers", .flag = &exporting.is_all},
+        {"values-only", "omit field types, expiry times, and the `once` names that prevent repeated rewards",
          .flag = &exporting.values_only},
-        {"format", "csv (default) or jsonl", .value = &format},
+        {"format", "csv (default) or jsonl", .value = &exporting.format},
         {"excel", "format for Excel in a locale whose decimal mark is point (1.5) or comma (1,5)", .value = &sheet},
         {"id", "name of the id column (default: id)", .value = &exporting.style.id},
-        {"out", "output file (default: standard output)", .value = &out},
+        {"out", "output file (default: standard output), or the folder for several types", .value = &exporting.path},
         gs_option_url(&exporting.shards, GS_URL_HELP),
         gs_option_token_file(&exporting.shards, GS_TOKEN_HELP),
         gs_option_shard(&exporting.shards, GS_SHARD_HELP_ALL),
         {0},
     };
-    gs_options_parse("export-state", "--type TYPE [--format csv|jsonl] [--out FILE] …", argc, argv, options, NULL, 0);
-    if (exporting.type == NULL) {
-        return gs_cli_usage("export-state", "--type is required");
+    gs_options_parse("export-state", "--type TYPE…|--all [--format csv|jsonl] [--out FILE|FOLDER] …", argc, argv,
+                     options, NULL, 0);
+    if (exporting.is_all == (type_count > 0)) {
+        return gs_cli_usage("export-state", "either --type or --all is required");
     }
-    if (!read_style(format, sheet, &exporting)) {
+    struct stat about;
+    exporting.is_folder =
+        type_count != 1 || (exporting.path != NULL && stat(exporting.path, &about) == 0 && S_ISDIR(about.st_mode));
+    if (exporting.is_folder && exporting.path == NULL) {
+        return gs_cli_usage("export-state", "several types need --out FOLDER");
+    }
+    if (!read_style(exporting.format, sheet, &exporting)) {
         return 2;
     }
     if (!gs_connection_read_token(&exporting.shards)) {
@@ -313,7 +380,15 @@ int gs_cli_export_state(int argc, char **argv) {
     }
     exporting.client.shards = &exporting.shards;
     int status = gs_shards_select_all(&exporting.shards);
-    status = status != 0 ? status : run(&exporting, out);
+    for (uint32_t i = 0; status == 0 && i < type_count; i++) {
+        select_type(&exporting, gs_characters_of(types[i]));
+        if (!gs_id_valid(gs_characters_of(types[i]))) {
+            status =
+                gs_cli_fail("export-state", "\"%s\" is not a type name; repeat --type for several types", types[i]);
+        }
+    }
+    status = status != 0 ? status : run(&exporting);
+    gs_buffer_close(&exporting.types);
     gs_cli_client_close(&exporting.client);
     return status;
 }

@@ -62,8 +62,8 @@ static const struct gs_schema_field *find(const struct gs_schema *schema, struct
         struct gs_buffer name = {0};
         gs_path_write(&schema->fields[i].path, &name);
         gs_buffer_byte(&name, '\0');
-        if (name.failed == 0 && gs_import_is_alike(gs_slice_make(name.bytes, name.length),
-                                                   gs_slice_make(pointer->bytes, pointer->length))) {
+        if (gs_import_is_alike(gs_slice_make(name.bytes, name.length),
+                               gs_slice_make(pointer->bytes, pointer->length))) {
             alike++;
             gs_buffer_close(&other);
             other = name;
@@ -120,7 +120,7 @@ static void apply_schema(struct gs_import_field *field, const struct gs_schema *
     const struct gs_schema_field *found = schema != NULL ? find(schema, &field->pointer, !is_exact) : NULL;
     if (found == NULL && schema != NULL && is_exact) {
         gs_buffer_append(&field->alike, field->pointer.bytes, field->pointer.length);
-        if (field->alike.failed != 0 || find(schema, &field->alike, true) == NULL) {
+        if (find(schema, &field->alike, true) == NULL) {
             gs_buffer_close(&field->alike);
         }
     }
@@ -168,8 +168,8 @@ static bool is_empty_mark(const struct gs_import_field *field) {
     return field->pointer.length > 0 && strcmp((const char *)field->pointer.bytes, "/" GS_IMPORT_EMPTY) == 0;
 }
 
-static int make_field(struct gs_import_field *field, const struct gs_sheet *sheet, uint32_t number,
-                      const struct gs_schema *schema, const struct gs_import_column_options *wishes) {
+static void make_field(struct gs_import_field *field, const struct gs_sheet *sheet, uint32_t number,
+                       const struct gs_schema *schema, const struct gs_import_column_options *wishes) {
     const char *name = sheet->names[number];
     name += !sheet->is_json && strncmp(name, "'/", 2) == 0; /* it keeps the blanks at the pointer's ends */
     static const char json[] = GS_IMPORT_JSON;
@@ -179,22 +179,22 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
         !sheet->is_json && length > sizeof json - 1 && strcmp(name + length - (sizeof json - 1), json) == 0;
     if ((name[0] == '\0' && !sheet->is_json) || (wish != NULL && wish[0] == '\0')) {
         field->left_out = wish == NULL ? "has no name" : "is not wanted";
-        return 0;
+        return;
+    }
+    if (wish == NULL && wishes->home != NULL && gs_sheet_is_name(gs_slice_make(name, length), wishes->home)) {
+        field->left_out = "names the home region";
+        return;
     }
     char *unmarked = strndup(name, length - (is_marked ? sizeof json - 1 : 0));
-    if (unmarked == NULL) {
-        return GS_ENOMEM;
-    }
     gs_import_pointer(wish != NULL ? wish : unmarked, sheet->is_json && wish == NULL, &field->pointer);
     gs_import_pointer(unmarked, sheet->is_json, &field->source);
     free(unmarked);
     gs_buffer_byte(&field->pointer, '\0');
-    if (field->pointer.failed != 0 || field->source.failed != 0) {
-        return GS_ENOMEM;
-    }
     field->has_names = strcmp((const char *)field->pointer.bytes, "/" GS_IMPORT_NAMES) == 0;
-    if (is_empty_mark(field) || field->has_names) {
-        return 0;
+    field->is_notation = is_among((const char *[]){GS_IMPORT_NAMES, GS_IMPORT_TYPES, GS_IMPORT_EXPIRY}, 3,
+                                  (const char *)field->pointer.bytes + 1);
+    if (is_empty_mark(field) || field->is_notation) {
+        return;
     }
     apply_schema(field, schema, wishes->names, sheet->is_json);
     const struct gs_sheet_type type = sheet->is_json ? (struct gs_sheet_type){} : sheet->types[number];
@@ -216,7 +216,6 @@ static int make_field(struct gs_import_field *field, const struct gs_sheet *shee
     gs_buffer_text(&field->op, "{\"op\":\"set\",\"path\":");
     gs_json_write_string(field->pointer.bytes, field->pointer.length - 1, &field->op);
     gs_buffer_text(&field->op, ",\"value\":");
-    return field->op.failed;
 }
 
 /* Two columns for the same field are ambiguous. */
@@ -262,31 +261,58 @@ static uint32_t find_twin(const struct gs_import_fields *fields, uint32_t number
     return twin;
 }
 
+static bool overlap(const struct gs_import_fields *fields, uint32_t one, uint32_t other) {
+    const struct gs_import_field *a = &fields->fields[one];
+    const struct gs_import_field *b = &fields->fields[other];
+    const struct gs_buffer *longer = a->pointer.length > b->pointer.length ? &a->pointer : &b->pointer;
+    const size_t length = longer == &a->pointer ? b->pointer.length : a->pointer.length;
+    return a->twin == other + 1 || b->twin == one + 1 ||
+           (length > 0 && longer->bytes[length - 1] == '/' &&
+            memcmp(a->pointer.bytes, b->pointer.bytes, length - 1) == 0);
+}
+
 int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_schema *schema, const struct gs_import_column_options *wishes,
                             struct gs_problem *problem) {
     fields->schema = schema;
     while (fields->count < sheet->count) {
-        if (gs_array_grow(NULL, &fields->fields, fields->count, &fields->capacity, 16, sizeof *fields->fields) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &fields->fields, fields->count, &fields->capacity, 16, sizeof *fields->fields);
         uint32_t number = fields->count++;
         fields->fields[number] = (struct gs_import_field){0};
         if (number == sheet->id) {
             continue;
         }
-        int error = make_field(&fields->fields[number], sheet, number, schema, wishes);
-        error = error != 0 ? error : check_twice(fields, number, sheet, problem);
+        make_field(&fields->fields[number], sheet, number, schema, wishes);
+        int error = check_twice(fields, number, sheet, problem);
         if (error != 0) {
             return error;
         }
         fields->fields[number].twin = find_twin(fields, number, schema);
+        for (uint32_t i = 0; i < number; i++) {
+            if (overlap(fields, i, number)) {
+                fields->fields[i].overlaps = fields->fields[number].overlaps = true;
+            }
+        }
     }
     return 0;
 }
 
+static bool has_value(const struct gs_import_field *field, const struct gs_sheet_cell *cell) {
+    const bool is_null = cell->kind == GS_SHEET_JSON && !field->takes_null && gs_slice_is(cell->text, "null");
+    return field->left_out == NULL && !is_null && gs_sheet_column_has_value(&field->column, cell);
+}
+
+static bool is_gap(const struct gs_import_field *field, const struct gs_sheet *sheet,
+                   const struct gs_sheet_cell *cell) {
+    return field->op.length > 0 && field->left_out == NULL && !has_value(field, cell) &&
+           (!sheet->is_json || cell->kind != GS_SHEET_EMPTY);
+}
+
 void gs_import_fields_see(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                           const struct gs_sheet_row *row) {
+    for (uint32_t i = 0; !fields->has_gaps && i < row->count && i < fields->count; i++) {
+        fields->has_gaps = is_gap(&fields->fields[i], sheet, &row->cells[i]);
+    }
     if (sheet->named > 1 && gs_sheet_first_filled(row) == sheet->id && gs_sheet_count_filled(row) == 1) {
         return; /* a heading says nothing about the ids */
     }
@@ -451,9 +477,7 @@ int gs_import_fields_write(struct gs_import_fields *fields, const struct gs_shee
     for (uint32_t i = 0; i < row->count && i < fields->count; i++) {
         struct gs_import_field *field = &fields->fields[i];
         const struct gs_sheet_cell *cell = &row->cells[i];
-        bool is_null = cell->kind == GS_SHEET_JSON && !field->takes_null && gs_slice_is(cell->text, "null");
-        if (i == sheet->id || field->left_out != NULL || field->has_names || is_null ||
-            !gs_sheet_column_has_value(&field->column, cell)) {
+        if (i == sheet->id || field->is_notation || !has_value(field, cell)) {
             continue;
         }
         const struct gs_sheet_cell *twin = field->twin > 0 ? &row->cells[field->twin - 1] : cell;
@@ -472,25 +496,45 @@ int gs_import_fields_write(struct gs_import_fields *fields, const struct gs_shee
         struct gs_problem found = {0};
         size_t begin = out->length;
         int error = gs_sheet_column_write(&field->column, cell, out, &found);
-        if (error == 0 && field->shows_list && out->failed == 0 && out->bytes[begin] == '[') {
+        if (error == 0 && cell->kind != GS_SHEET_JSON && out->bytes[begin] != '"') {
+            const bool is_json =
+                field->column.kind == GS_SHEET_VALUE || cell->text.bytes[0] == '['; /* already rounded in `out` */
+            error = gs_spelled_check_fractions(
+                is_json ? cell->text : gs_slice_make(out->bytes + begin, out->length - begin), &found);
+        }
+        if (error == 0 && field->shows_list && out->bytes[begin] == '[') {
             error = take_out(out, begin, &found);
         }
         if (error != 0) {
             return gs_problem_set(problem, GS_EINVAL, "", "%s: %s", sheet->names[i], found.detail);
         }
-        if (out->failed == 0) {
-            const struct gs_slice json = gs_slice_make(out->bytes + begin, out->length - begin);
-            gs_import_warnings_see_value(&field->warnings, &field->column, cell, json, row->line);
-            gs_import_warnings_see_keys(&field->warnings, field->alike.length == 0 ? fields->schema : NULL,
-                                        gs_slice_make(field->pointer.bytes, field->pointer.length - 1), json);
-        }
+        const struct gs_slice json = gs_slice_make(out->bytes + begin, out->length - begin);
+        gs_import_warnings_see_value(&field->warnings, &field->column, cell, json, row->line);
+        gs_import_warnings_see_keys(&field->warnings, field->alike.length == 0 ? fields->schema : NULL,
+                                    gs_slice_make(field->pointer.bytes, field->pointer.length - 1), json);
         gs_buffer_byte(out, '}');
     }
-    return out->failed;
+    return 0;
 }
 
-/* Appends the pointer under which the file's field at `path` is imported. */
-static void map_path(const struct gs_import_fields *fields, struct gs_slice path, struct gs_buffer *out) {
+void gs_import_fields_write_unsets(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                                   const struct gs_sheet_row *row, struct gs_buffer *out) {
+    const uint32_t count = row->count < fields->count ? row->count : fields->count;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_import_field *field = &fields->fields[i];
+        bool unsets = is_gap(field, sheet, &row->cells[i]);
+        for (uint32_t k = 0; unsets && field->overlaps && k < count; k++) {
+            unsets = !has_value(&fields->fields[k], &row->cells[k]) || !overlap(fields, i, k);
+        }
+        if (unsets) {
+            gs_buffer_text(out, out->length > 0 ? ",{\"op\":\"unset\",\"path\":" : "{\"op\":\"unset\",\"path\":");
+            gs_json_write_string(field->pointer.bytes, field->pointer.length - 1, out);
+            gs_buffer_byte(out, '}');
+        }
+    }
+}
+
+void gs_import_fields_map_path(const struct gs_import_fields *fields, struct gs_slice path, struct gs_buffer *out) {
     for (uint32_t i = 0; i < fields->count; i++) {
         const struct gs_import_field *field = &fields->fields[i];
         const size_t length = field->source.length;
@@ -508,18 +552,18 @@ static int write_names(const struct gs_import_fields *fields, struct gs_slice li
     struct gs_buffer path = {0};
     struct gs_reader reader;
     gs_reader_init(&reader, list.bytes, list.length);
-    gs_json_array(out, "usedNames");
+    gs_json_array(out, NULL);
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
         const struct gs_slice item = gs_skip_value(&reader);
         path.length = 0;
-        map_path(fields, gs_map_text(item, "path"), &path);
+        gs_import_fields_map_path(fields, gs_map_text(item, "path"), &path);
         gs_json_object(out, NULL);
         gs_json_slice(out, "path", gs_slice_make(path.bytes, path.length));
         gs_json_slice(out, "names", gs_map_text(item, "names"));
         gs_json_end_object(out);
     }
     gs_json_end_array(out);
-    int error = reader.error != 0 ? GS_EINVAL : path.failed;
+    int error = reader.error != 0 ? GS_EINVAL : 0;
     gs_buffer_close(&path);
     return error;
 }
@@ -537,9 +581,8 @@ int gs_import_fields_write_names(const struct gs_import_fields *fields, const st
             gs_buffer_close(&list);
         }
     }
-    return error == 0 || error == GS_ENOMEM
-               ? error
-               : gs_problem_set(problem, GS_EINVAL, "", GS_IMPORT_NAMES " is damaged; export the file again");
+    return error == 0 ? error
+                      : gs_problem_set(problem, GS_EINVAL, "", GS_IMPORT_NAMES " is damaged; export the file again");
 }
 
 void gs_import_fields_close(struct gs_import_fields *fields) {

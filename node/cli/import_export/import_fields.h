@@ -14,8 +14,10 @@
 /* The only field that export-state writes for an aggregate without fields; import then creates an empty one. */
 #define GS_IMPORT_EMPTY "gs.empty"
 
-/* The field in which export-state lists the used `once` names of an aggregate. */
+/* The fields in which export-state writes an aggregate's used `once` names, undeclared field types and expiry time. */
 #define GS_IMPORT_NAMES "gs.usedNames"
+#define GS_IMPORT_TYPES "gs.types"
+#define GS_IMPORT_EXPIRY "gs.expiresAt"
 
 /* The user's column options. "Gold=/stats/gold" maps a column to a field, and "Notes=" omits a column. */
 struct gs_import_column_options {
@@ -27,6 +29,7 @@ struct gs_import_column_options {
     const char *const *numbers; /* names of columns whose cells, or the elements of whose lists, are numbers */
     uint32_t number_count;
     struct gs_sheet_locale said;
+    const char *home; /* the name of the column with the home regions, or NULL */
 };
 
 struct gs_import_field {
@@ -40,7 +43,9 @@ struct gs_import_field {
     const char *left_out;   /* the reason why the column is omitted */
     const char *type;       /* the field's type in the schema, or NULL if it is not declared */
     bool has_names;         /* the column lists used `once` names (GS_IMPORT_NAMES) */
+    bool is_notation;       /* the column has those names, GS_IMPORT_TYPES or GS_IMPORT_EXPIRY */
     bool takes_null;
+    bool overlaps;      /* another column has this field, a map above it, or a field below it */
     bool shows_list;    /* the field is a multi-value register: read as an array, written as one value */
     uint64_t null_line; /* the first line with \N that no option declares as empty, or 0 */
     uint32_t twin;      /* the 1-based number of an earlier column that maps to this field under another name, or 0 */
@@ -49,11 +54,12 @@ struct gs_import_field {
 struct gs_import_fields {
     struct gs_import_field *fields; /* one for each column of the sheet */
     uint32_t count, capacity;
+    bool has_gaps;                  /* some cell may be empty */
     const struct gs_schema *schema; /* the schema of the imported type, or NULL; borrowed */
 };
 
-/* Adds a field for each new column of the sheet. `schema` may be NULL. Returns 0, GS_ENOMEM, or GS_EINVAL with the
- * reason in `problem->detail`. */
+/* Adds a field for each new column of the sheet. `schema` may be NULL. Returns 0 or GS_EINVAL with the reason in
+ * `problem->detail`. */
 int gs_import_fields_follow(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                             const struct gs_schema *schema, const struct gs_import_column_options *wishes,
                             struct gs_problem *problem);
@@ -72,11 +78,16 @@ int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_she
 int gs_import_fields_write(struct gs_import_fields *fields, const struct gs_sheet *sheet,
                            const struct gs_sheet_row *row, struct gs_buffer *out, uint32_t *ret_count,
                            struct gs_problem *problem);
-/* If the row lists `once` names that were already used, appends a comma and the member "usedNames" to the event's JSON
- * in `out`. If the user maps a column to a different field, the column's `once` names move to that field too. Returns
- * 0, GS_ENOMEM, or GS_EINVAL with the reason in `problem`. */
+/* Appends an `unset` for each empty cell in the same way. A member that a JSON object lacks is no cell. */
+void gs_import_fields_write_unsets(const struct gs_import_fields *fields, const struct gs_sheet *sheet,
+                                   const struct gs_sheet_row *row, struct gs_buffer *out);
+/* If the row lists `once` names that were already used, appends them to `out` as a JSON array. If the user maps a
+ * column to a different field, the column's `once` names move to that field too. Returns 0 or GS_EINVAL with the reason
+ * in `problem`. */
 int gs_import_fields_write_names(const struct gs_import_fields *fields, const struct gs_sheet_row *row,
                                  struct gs_buffer *out, struct gs_problem *problem);
+/* Appends the pointer under which the file's field at `path` is imported. */
+void gs_import_fields_map_path(const struct gs_import_fields *fields, struct gs_slice path, struct gs_buffer *out);
 void gs_import_fields_close(struct gs_import_fields *fields);
 
 /* Converts a column's name to a JSON Pointer. A pointer is unchanged, "stats.wins" becomes /stats/wins, and any other

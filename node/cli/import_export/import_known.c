@@ -37,7 +37,7 @@ static int fetch_schema(struct gs_cli_client *client, const char *type, struct g
         }
     }
     gs_buffer_append(document, schema.bytes, schema.length);
-    return document->failed != 0 ? document->failed : gs_import_check(client, problem);
+    return gs_import_check(client, problem);
 }
 
 /* All rows are converted by one schema, so every shard must have the first one's. */
@@ -61,9 +61,11 @@ static int read_schema(struct gs_import_known *known, struct gs_cli_client *clie
     if (error == 0 && known->document.length > 0) {
         struct gs_slice document = gs_slice_make(known->document.bytes, known->document.length);
         error = gs_schema_read(document, &known->arena, &known->schema, problem);
-        error = error != 0 ? error : gs_schema_inherit(&known->schema, gs_map_get(document, "storedAs"), &known->arena);
+        if (error == 0) {
+            gs_schema_inherit(&known->schema, gs_map_get(document, "storedAs"), &known->arena);
+        }
         known->has_schema = error == 0;
-        known->is_volatile = gs_slice_is(gs_map_text(gs_map_get(document, "lifetime"), "kind"), "volatile");
+        known->has_homes = gs_slice_is(gs_map_text(document, "writes"), "home");
     }
     return error;
 }
@@ -78,7 +80,7 @@ static struct gs_schema_field *find(struct gs_schema_field *fields, uint32_t cou
 }
 
 /* Adds a state's new field names, and tracks which fields are always text. */
-static int add_names(struct gs_import_known *known, struct gs_schema_field *fields, struct gs_slice state) {
+static void add_names(struct gs_import_known *known, struct gs_schema_field *fields, struct gs_slice state) {
     for (struct gs_items each = gs_items_of(state); known->names.count < NAMES_MAX && gs_items_next(&each);) {
         struct gs_slice name = each.name;
         bool is_text = gs_value_kind(each.value) == GS_KIND_STR;
@@ -89,16 +91,12 @@ static int add_names(struct gs_import_known *known, struct gs_schema_field *fiel
         }
         struct gs_slice *names = gs_arena_alloc(&known->arena, sizeof *names);
         const void *copy = gs_arena_copy(&known->arena, name.bytes, name.length);
-        if (names == NULL || copy == NULL) {
-            return GS_ENOMEM;
-        }
         *names = gs_slice_make(copy, name.length);
         fields[known->names.count] = (struct gs_schema_field){.path = {.depth = 1, .names = names},
                                                               .type = GS_TYPE_REGISTER,
                                                               .value = is_text ? GS_SCHEMA_STRING : GS_SCHEMA_ANY};
         known->names.count++;
     }
-    return 0;
 }
 
 /* Samples some existing aggregates. The import continues without them if the token may not read them. */
@@ -108,9 +106,10 @@ static int sample_aggregates(struct gs_import_known *known, struct gs_schema_fie
     (void)gs_cli_send(client, "GET", NULL, "/state/%s?limit=%d", type, SAMPLE_SIZE);
     int error = gs_import_check(client, problem);
     known->names.fields = fields;
+    known->may_have_aggregates |= error != 0 || gs_show_items(client->json, "items").left > 0;
     for (struct gs_items each = gs_show_items(client->json, "items"); error == 0 && gs_items_next(&each);) {
         gs_sheet_ids_know(ids, gs_map_text(each.value, "aggregateId"));
-        error = add_names(known, fields, gs_map_get(each.value, "state"));
+        add_names(known, fields, gs_map_get(each.value, "state"));
     }
     return error == GS_EINVAL ? 0 : error;
 }
@@ -118,9 +117,6 @@ static int sample_aggregates(struct gs_import_known *known, struct gs_schema_fie
 int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *shards, const char *type,
                          struct gs_sheet_ids *ids, struct gs_problem *problem) {
     struct gs_schema_field *fields = gs_arena_alloc(&known->arena, NAMES_MAX * sizeof *fields);
-    if (fields == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_shards visited = *shards;
     struct gs_cli_client client = {.shards = &visited, .timeout_s = GS_IMPORT_ASK_S};
     int error = 0;
@@ -140,7 +136,25 @@ int gs_import_known_read(struct gs_import_known *known, const struct gs_shards *
     return error;
 }
 
+void gs_import_known_read_regions(struct gs_import_known *known, const struct gs_shards *shards) {
+    struct gs_cli_client client = {.shards = shards, .timeout_s = GS_IMPORT_ASK_S};
+    if (gs_cli_send(&client, "GET", NULL, "/cluster") == 200) {
+        gs_buffer_append(&known->cluster, client.json.bytes, client.json.length);
+    }
+    gs_cli_client_close(&client);
+}
+
+bool gs_import_known_has_region(const struct gs_import_known *known, struct gs_slice name) {
+    const struct gs_slice cluster = gs_contents_of(&known->cluster);
+    bool has = cluster.length == 0 || gs_slice_compare(gs_map_text(cluster, "region"), name) == 0;
+    for (struct gs_items each = gs_show_items(cluster, "peers"); !has && gs_items_next(&each);) {
+        has = gs_slice_compare(gs_map_text(each.value, "region"), name) == 0;
+    }
+    return has;
+}
+
 void gs_import_known_close(struct gs_import_known *known) {
+    gs_buffer_close(&known->cluster);
     gs_buffer_close(&known->document);
     gs_arena_close(&known->arena);
 }

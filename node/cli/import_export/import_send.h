@@ -1,60 +1,74 @@
-/* Sends rows to a node as batches of events, over several connections. The caller can read a few batches ahead.
+/* Makes aggregates equal to their rows, in batches and over several connections. The caller can read a few batches
+ * ahead.
  *
- * A batch's Idempotency-Key is derived from its text and its position in the file. Nodes retain keys for a day, so
- * sending the same file again within that time writes only the missing rows. Rejected rows are retried, because the
- * type's schema may have changed.
+ * For each batch, the sender reads the aggregates, and searches the history of those that differ for play
+ * (import_play.h). It writes the differences of the others, on the condition that they are still at the examined
+ * version. After a conflict, a temporary failure or an unknown outcome, a row starts again at the read, so no write
+ * needs an idempotency key.
  *
  * A batch belongs to one shard. After a shard has failed, its batches are dropped and the other shards continue. */
 #ifndef GS_NODE_CLI_IMPORT_EXPORT_IMPORT_SEND_H
 #define GS_NODE_CLI_IMPORT_EXPORT_IMPORT_SEND_H
 
-#include "node/cli/import_export/import_replaced.h"
+#include "gossip/batch.h"
+#include "gossip/identity.h"
+#include "node/cli/import_export/import_compare.h"
 #include "node/cli/shards.h"
 
-#include <globalstate/error.h>
-#include <globalstate/memory.h>
+enum gs_import_outcome {
+    GS_IMPORT_PENDING,
+    GS_IMPORT_EQUAL,
+    GS_IMPORT_DIFFERENT,
+    GS_IMPORT_NEW,
+    GS_IMPORT_DELETED,
+    GS_IMPORT_SKIPPED, /* because of play */
+    GS_IMPORT_REJECTED,
+    GS_IMPORT_BARE,    /* the row has only an id */
+    GS_IMPORT_MISSING, /* the file lacks the aggregate, which is not to be deleted */
+    GS_IMPORT_OUTCOMES
+};
 
-#include <stdbool.h>
+struct gs_import_row {
+    uint64_t line; /* 0 stands for the deletion of an aggregate that the file lacks */
+    char id[GS_ID_BYTES_MAX + 1], home[GS_REGION_NAME_MAX + 1];
+    struct gs_buffer ops;    /* the operations of the cells with values, as the elements of a JSON array */
+    struct gs_buffer unsets; /* the same for the empty cells */
+    struct gs_buffer names;  /* the used `once` names as a JSON array, or empty */
 
-enum { GS_IMPORT_BATCH_ROWS = 1000, GS_IMPORT_BATCH_BYTES = 768 * 1024 };
+    /* The remaining members belong to the sender. */
+    enum gs_import_outcome outcome;
+    enum gs_import_outcome sent; /* the outcome of a write that may have been applied */
+    bool had_conflict;
+    char why[GS_PROBLEM_DETAIL_MAX]; /* the reason for a rejection, a skip or a retry */
+    struct gs_import_difference difference;
+};
 
-#define GS_IMPORT_BATCH_BEGIN "{\"events\":["
-#define GS_IMPORT_BATCH_END "]}"
+/* All members are borrowed. */
+struct gs_import_task {
+    const struct gs_shards *shards;
+    const char *type, *event_type;
+    const struct gs_schema *schema; /* or NULL */
+    bool is_dry, overwrites_play;
+    bool empty_is_null; /* a row whose cells are all empty still stands for an aggregate */
+    /* Receives each row with its outcome. Calls come from several threads, but never overlap. */
+    void (*report)(void *context, const struct gs_import_row *row);
+    void *context;
+};
 
-struct gs_import_batch {
-    struct gs_buffer body;                /* the request body for POST /events: {"events":[…]} */
-    size_t ends[GS_IMPORT_BATCH_ROWS];    /* the end offset of each event in `body` */
-    uint64_t lines[GS_IMPORT_BATCH_ROWS]; /* the line number of each row */
-    uint32_t count;
-    uint32_t skipped; /* this many events at the start are placeholders, which the node rejects */
+struct gs_import_failure {
+    uint64_t shards;           /* bit I is set if sending to shard I has ended early */
+    struct gs_problem problem; /* the first error that stopped a shard */
     struct gs_shard shard;
 };
 
-struct gs_import_results {
-    uint64_t written;
-    uint64_t known;            /* rows that an earlier run had written */
-    uint64_t rejected;         /* rows that the node rejected */
-    uint64_t failed_shards;    /* bit I is set if sending to shard I has ended early */
-    struct gs_problem failure; /* the first error that stopped a shard */
-    struct gs_shard failure_shard;
-};
-
-/* Receives each row that the node rejects. Calls come from several threads, but never overlap. */
-typedef void (*gs_import_rejected_fn)(void *context, uint64_t line, const char *why);
-
 struct gs_import_sender;
 
-/* Starts the threads that send an import's batches. `salt` is mixed into the idempotency keys, so a different salt
- * writes the same rows again. It may be "", or NULL to send no keys. `replaced[I]` records the events that an earlier
- * run had already written to shard I. All arguments are borrowed until the sender is closed. Returns NULL when out of
- * memory or threads. */
-struct gs_import_sender *gs_import_sender_open(const struct gs_shards *shards, const char *salt,
-                                               struct gs_import_replaced *replaced, gs_import_rejected_fn rejected,
-                                               void *context);
-/* Moves the rows of `batch` to the send queue, and blocks while that queue is full. `batch` is left empty, and the
- * caller still owns `batch->body`. Returns false when all shards have failed. */
-bool gs_import_sender_put(struct gs_import_sender *sender, struct gs_import_batch *batch);
-/* Waits for all responses, and frees the sender. */
-void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_results *ret_results);
+/* Copies `task`. Returns NULL when out of threads. */
+struct gs_import_sender *gs_import_sender_open(const struct gs_import_task *task);
+/* Takes a row of a selected shard, and blocks while the queue is full. A row that has an outcome is only reported.
+ * Returns false when all shards have failed. */
+bool gs_import_sender_put(struct gs_import_sender *sender, const struct gs_import_row *row);
+/* Waits for the outcomes of all rows, and frees the sender. */
+void gs_import_sender_close(struct gs_import_sender *sender, struct gs_import_failure *ret_failure);
 
 #endif

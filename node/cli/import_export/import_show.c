@@ -1,5 +1,6 @@
 #include "node/cli/import_export/import_show.h"
 
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 
@@ -10,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { CELL = 28, VALUE = 40 };
+enum { SAMPLES = 10, VALUE_BYTES = 60 };
 
 static const char *format_of(const struct gs_sheet *sheet) {
     if (sheet->is_json) {
@@ -65,8 +66,8 @@ static void show_column(const char *name, const struct gs_import_field *field) {
         gs_print("  %-20s skipped: %s\n", name[0] != '\0' ? name : "(no name)", field->left_out);
         return;
     }
-    if (field->has_names) {
-        gs_print("  %-20s used `once` names\n", name);
+    if (field->is_notation) {
+        gs_print("  %-20s %s\n", name, field->has_names ? "used `once` names" : "a notation of export-state");
         return;
     }
     if (field->column.filled == 0) {
@@ -76,7 +77,7 @@ static void show_column(const char *name, const struct gs_import_field *field) {
     write_example(field, &example);
     gs_print("  %-20s %-20s %s%s%s%s", name, (const char *)field->pointer.bytes, kind_of(field),
              field->type != NULL ? " (" : "", field->type != NULL ? field->type : "", field->type != NULL ? ")" : "");
-    if (example.failed == 0 && example.length > 1) {
+    if (example.length > 1) {
         gs_print(": %s becomes %s", example_of(&field->column), (const char *)example.bytes);
     }
     if (field->column.currency[0] != '\0') {
@@ -171,32 +172,98 @@ void gs_import_show_plan(const char *file, const char *type, const struct gs_she
     fflush(stdout);
 }
 
-void gs_import_show_rejected(uint64_t line, const char *why, bool json) {
-    if (json) {
-        struct gs_buffer out = {0};
-        gs_json_object(&out, NULL);
-        gs_json_uint(&out, "line", line);
-        gs_json_text(&out, "refused", why);
-        gs_json_end_object(&out);
-        gs_cli_print_line(stdout, &out);
+static const char *const outcome_names[GS_IMPORT_OUTCOMES] = {
+    [GS_IMPORT_EQUAL] = "equal",        [GS_IMPORT_DIFFERENT] = "different", [GS_IMPORT_NEW] = "new",
+    [GS_IMPORT_DELETED] = "deleted",    [GS_IMPORT_SKIPPED] = "skipped",     [GS_IMPORT_REJECTED] = "refused",
+    [GS_IMPORT_BARE] = "withoutValues", [GS_IMPORT_MISSING] = "missing"};
+
+static void write_row(const struct gs_import_row *row) {
+    const struct gs_import_difference *difference = &row->difference;
+    struct gs_buffer out = {0};
+    gs_json_object(&out, NULL);
+    gs_json_uint(&out, "line", row->line);
+    gs_json_text(&out, "id", row->id);
+    gs_json_text(&out, "result", outcome_names[row->outcome]);
+    if (row->outcome == GS_IMPORT_REJECTED || row->outcome == GS_IMPORT_SKIPPED) {
+        gs_json_text(&out, outcome_names[row->outcome], row->why);
+    }
+    if (difference->field.length > 0) {
+        gs_json_slice(&out, "field", gs_contents_of(&difference->field));
+        gs_json_raw(&out, "file", gs_contents_of(&difference->file));
+        gs_json_raw(&out, "cluster", gs_contents_of(&difference->cluster));
+    }
+    gs_json_end_object(&out);
+    gs_cli_print_line(stdout, &out);
+}
+
+static void print_value(FILE *to, const struct gs_buffer *json, const char *place) {
+    size_t length = json->length < VALUE_BYTES ? json->length : VALUE_BYTES;
+    while (length < json->length && (json->bytes[length] & 0xc0) == 0x80) {
+        length--;
+    }
+    gs_print_to(to, "%.*s%s %s", (int)length, length > 0 ? (const char *)json->bytes : "",
+                length < json->length ? "…"
+                : length == 0         ? "absent"
+                                      : "",
+                place);
+}
+
+void gs_import_show_row(const struct gs_import_row *row, struct gs_import_totals *totals, bool json) {
+    const bool is_rejected = row->outcome == GS_IMPORT_REJECTED;
+    const bool is_skipped = row->outcome == GS_IMPORT_SKIPPED;
+    const uint64_t number = ++totals->outcomes[row->outcome];
+    if (!is_rejected && (totals->is_dry ? number > SAMPLES || row->outcome == GS_IMPORT_BARE : !is_skipped)) {
         return;
     }
+    if (json) {
+        write_row(row);
+        return;
+    }
+    FILE *to = totals->is_dry && !is_rejected ? stdout : stderr;
     if (isatty(STDERR_FILENO) == 1) {
         gs_print_to(stderr, "\r\033[K");
     }
-    gs_print_to(stderr, "line %llu: %s\n", (unsigned long long)line, why);
+    if (row->line > 0) {
+        gs_print_to(to, "line %llu: ", (unsigned long long)row->line);
+    } else {
+        gs_print_to(to, "not in the file: %s", row->id);
+    }
+    if (is_rejected) {
+        gs_print_to(to, "%s%s\n", row->line > 0 ? "" : ": ", row->why);
+        return;
+    }
+    if (row->line > 0 || is_skipped) {
+        gs_print_to(to, "%s is %s", row->line > 0 ? row->id : "", outcome_names[row->outcome]);
+    }
+    gs_print_to(to, "%s%s", is_skipped ? ", because " : "", is_skipped ? row->why : "");
+    if (row->difference.field.length > 0) {
+        gs_print_to(to, ": %.*s is ", (int)row->difference.field.length, (const char *)row->difference.field.bytes);
+        print_value(to, &row->difference.file, "in the file and ");
+        print_value(to, &row->difference.cluster, "in the cluster");
+    }
+    gs_print_to(to, "\n");
+}
+
+static void print_count(uint64_t count, const char *text) {
+    if (count > 0) {
+        gs_print("; %llu %s", (unsigned long long)count, text);
+    }
 }
 
 void gs_import_show_totals(const char *type, const struct gs_import_totals *totals, bool json) {
-    uint64_t rejected = totals->rejected + totals->sent.rejected;
+    const uint64_t *counts = totals->outcomes;
+    const unsigned long long written = totals->is_dry ? 0 : counts[GS_IMPORT_DIFFERENT] + counts[GS_IMPORT_NEW];
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
         gs_json_uint(&out, "rows", totals->rows);
-        gs_json_uint(&out, "written", totals->sent.written);
-        gs_json_uint(&out, "writtenBefore", totals->sent.known);
-        gs_json_uint(&out, "refused", rejected);
-        gs_json_uint(&out, "withoutValues", totals->bare);
+        gs_json_uint(&out, "written", written);
+        for (int i = GS_IMPORT_EQUAL; i < GS_IMPORT_MISSING; i++) {
+            gs_json_uint(&out, outcome_names[i], counts[i]);
+        }
+        if (totals->has_listed) {
+            gs_json_uint(&out, "missing", totals->missing);
+        }
         if (totals->foreign > 0) {
             gs_json_uint(&out, "otherShards", totals->foreign);
         }
@@ -207,22 +274,21 @@ void gs_import_show_totals(const char *type, const struct gs_import_totals *tota
         return;
     }
     if (totals->is_dry) {
-        gs_print("%llu rows can be written, %llu rejected; nothing was written",
-                 (unsigned long long)(totals->rows - rejected - totals->bare - totals->foreign),
-                 (unsigned long long)rejected);
+        gs_print("%llu rows equal, %llu different, %llu new", (unsigned long long)counts[GS_IMPORT_EQUAL],
+                 (unsigned long long)counts[GS_IMPORT_DIFFERENT], (unsigned long long)counts[GS_IMPORT_NEW]);
     } else {
-        gs_print("%llu rows written to %s, %llu rejected", (unsigned long long)totals->sent.written, type,
-                 (unsigned long long)rejected);
+        gs_print("%llu rows written to %s", written, type);
     }
-    if (totals->bare > 0) {
-        gs_print("; %llu contain only an id", (unsigned long long)totals->bare);
+    gs_print(", %llu rejected", (unsigned long long)counts[GS_IMPORT_REJECTED]);
+    print_count(totals->is_dry ? 0 : counts[GS_IMPORT_EQUAL], "already equal");
+    print_count(counts[GS_IMPORT_SKIPPED], "skipped because of play (--again overwrites it)");
+    print_count(counts[GS_IMPORT_BARE], "contain only an id");
+    print_count(totals->foreign, "belong to other shards");
+    if (totals->has_listed) {
+        gs_print("; the file lacks %llu aggregate%s%s", (unsigned long long)totals->missing,
+                 totals->missing == 1 ? "" : "s",
+                 counts[GS_IMPORT_MISSING] > 0 ? " (a difference only with --delete-missing)" : "");
     }
-    if (totals->foreign > 0) {
-        gs_print("; %llu belong to other shards and were skipped", (unsigned long long)totals->foreign);
-    }
-    if (totals->sent.known > 0) {
-        gs_print("; %llu were written by an earlier run and were skipped (--again writes them again)",
-                 (unsigned long long)totals->sent.known);
-    }
-    gs_print("\n");
+    print_count(counts[GS_IMPORT_DELETED], totals->is_dry ? "would be deleted" : "deleted");
+    gs_print("%s\n", totals->is_dry ? "; nothing was written" : "");
 }

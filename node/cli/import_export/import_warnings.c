@@ -148,7 +148,7 @@ void gs_import_warnings_print(const struct gs_import_warnings *warnings, const c
                     column, (int)warnings->example.length, (const char *)warnings->example.bytes,
                     (unsigned long long)warnings->rewritten, column);
     }
-    for (size_t at = 0; warnings->keys.failed == 0 && at < warnings->keys.length;) {
+    for (size_t at = 0; at < warnings->keys.length;) {
         const char *text = (const char *)warnings->keys.bytes + at;
         gs_print_to(stderr, "warning: %s; to write that field, correct the name in the file\n", text);
         at += strlen(text) + 1;

@@ -7,6 +7,7 @@
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
+#include "node/cli/request.h"
 #include "node/cli/rollback/rollback_advice.h"
 #include "node/cli/rollback/rollback_erasures.h"
 #include "node/cli/rollback/rollback_trace.h"
@@ -22,7 +23,6 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <unistd.h>
 
 enum { REASON_BYTES_MAX = 1000, CONNECTIONS_MAX = 256, ROUNDS_MAX = 20 };
@@ -37,6 +37,7 @@ struct command {
     struct gs_found_events found;
     bool has_failures;
     uint64_t canceled;
+    uint64_t digest; /* of the preview that was printed, or 0 */
 };
 
 /* Returns the number of events that it did not reach. */
@@ -58,7 +59,7 @@ static uint64_t send_groups(const struct command *command, struct gs_rollback_ru
         gs_sender_put(sender, group);
     }
     if (sender == NULL) {
-        gs_problem_set(&run->bulk.failure, GS_ENOMEM, "", "out of memory or threads");
+        gs_problem_set(&run->bulk.failure, GS_ENOMEM, "", "cannot start a thread");
     }
     gs_sender_close(sender);
     gs_progress_finish(&run->bulk.progress, run->report.done + run->report.failed);
@@ -93,9 +94,8 @@ static struct gs_event_group *prepare_round(struct command *command, struct gs_r
             continue;
         }
         int status = is_first && !command->options.follows ? 0 : gs_rollback_trace(shards, &command->found, run);
-        if (status == 0 && (is_first || (command->options.follows && needs_round(shard))) &&
-            gs_found_make_groups(&command->found, shards->current, &groups) != 0) {
-            status = gs_cli_fail("rollback", "out of memory");
+        if (status == 0 && (is_first || (command->options.follows && needs_round(shard)))) {
+            gs_found_make_groups(&command->found, shards->current, &groups);
         }
         gs_shards_record(shards, status);
     }
@@ -143,11 +143,14 @@ static void report_failures(const struct gs_event_group *list, struct gs_rollbac
         event->failure = NULL;
         event->is_done = event->is_held = false;
         event->rounds = 0;
+        for (uint32_t j = 0; j < event->count; j++) {
+            event->aggregates[j]->is_changed[true] = false;
+        }
     }
 }
 
 /* Previews or cancels all events, and prints the result. Returns 1 if it did not reach all of them. Without --follow,
- * the second round only asks for the consequences. */
+ * the second round only asks for the consequences. A second preview is printed only if it differs from the first. */
 static int run_pass(struct command *command, bool is_dry_run) {
     struct gs_rollback_run run = {.options = &command->options,
                                   .found = &command->found,
@@ -175,13 +178,18 @@ static int run_pass(struct command *command, bool is_dry_run) {
     if (command->wants_json) {
         gs_rollback_report_write_json(&run.report, &command->json);
     }
-    int status =
-        gs_rollback_report_print(&run.report, is_dry_run, follows) != 0 ? gs_cli_fail("rollback", "out of memory") : 0;
-    status |= gs_bulk_finish(&run.bulk, &command->shards, left, GS_SHARDS_REPEAT);
+    const struct gs_consequence_report *consequences = &run.report.consequences;
+    const uint64_t digest = 1 + run.digest + consequences->count + (consequences->kept << 32) +
+                            ((uint64_t)consequences->breaks_bound << 63);
+    const bool is_known = is_dry_run && digest == command->digest;
+    command->digest = digest;
+    if (!is_known) {
+        gs_rollback_report_print(&run.report, is_dry_run, follows);
+    }
+    int status = gs_bulk_finish(&run.bulk, &command->shards, left, GS_SHARDS_REPEAT);
     if (groups != NULL || (follows && left == 0 && gs_bulk_is_interrupted())) {
         status = gs_cli_fail("rollback", "further events may depend on the canceled ones; %s", GS_SHARDS_REPEAT);
     }
-    const struct gs_consequence_report *consequences = &run.report.consequences;
     command->has_failures =
         run.report.failed > 0 || (follows && (consequences->kept > 0 || consequences->breaks_bound ||
                                               (consequences->has_timers && !command->options.keeps_timers)));
@@ -190,17 +198,11 @@ static int run_pass(struct command *command, bool is_dry_run) {
     return status;
 }
 
-static bool confirm(void) {
-    char line[16];
-    gs_print_to(stderr, "Cancel these events? [y/N] ");
-    return fgets(line, sizeof line, stdin) != NULL && (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
-}
-
 static void print_matches(const struct command *command) {
     struct gs_buffer until = {0};
     gs_json_time(&until, NULL, command->found.newest_ms);
     gs_print("%" PRIu64 " events match.\n", command->found.count);
-    if (command->found.count > 0 && command->filter.until_ms == UINT64_MAX && until.failed == 0) {
+    if (command->found.count > 0 && command->filter.until_ms == UINT64_MAX) {
         gs_print("To exclude newer events when you run this command again, add --until %.*s\n", (int)until.length - 2,
                  (const char *)until.bytes + 1);
     }
@@ -216,12 +218,9 @@ static void print_take_back(struct command *command) {
     gs_rollback_write_flag("url", command->shards.url, &line);
     gs_rollback_write_flag("token-file", command->shards.token_file, &line);
     gs_rollback_write_flag("shard", command->shards.option, &line);
-    if (line.failed == 0) {
-        gs_print("To take back this run%s:\n  %.*s\n",
-                 is_complete ? "" : ", replace START with the time at which it began", (int)line.length,
-                 (const char *)line.bytes);
-        gs_json_slice(&command->json, "takeBack", gs_contents_of(&line));
-    }
+    gs_print("To take back this run%s:\n  %.*s\n", is_complete ? "" : ", replace START with the time at which it began",
+             (int)line.length, (const char *)line.bytes);
+    gs_json_slice(&command->json, "takeBack", gs_contents_of(&line));
     gs_buffer_close(&line);
 }
 
@@ -231,8 +230,13 @@ static int cancel_found(struct command *command) {
         if (status != 0 || command->is_dry_run || command->canceled == 0) {
             return status;
         }
-        if (!confirm()) {
+        if (!gs_cli_confirm("Cancel these events?")) {
             return gs_cli_fail("rollback", "not confirmed; nothing was changed");
+        }
+        const uint64_t confirmed = command->digest;
+        if (run_pass(command, true) != 0 || command->digest != confirmed) {
+            return gs_cli_fail("rollback", "nothing was changed, because the confirmed preview is outdated; review the "
+                                           "new one above, and run the command again");
         }
     }
     gs_bulk_catch_interrupts();
@@ -310,7 +314,7 @@ static int roll_back_with_json(struct command *command) {
     (void)fflush(stdout);
     const bool is_restored = dup2(saved, STDOUT_FILENO) >= 0;
     close(saved);
-    if (!is_restored || command->json.failed != 0) {
+    if (!is_restored) {
         return gs_cli_fail("rollback", "cannot print the JSON document");
     }
     gs_print_lines(stdout, gs_contents_of(&command->json));

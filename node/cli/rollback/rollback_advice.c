@@ -95,27 +95,10 @@ void gs_rollback_suggest_filter(struct gs_shards *shards, const struct gs_event_
 }
 
 void gs_rollback_write_flag(const char *flag, const char *value, struct gs_buffer *out) {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/";
-    if (value == NULL) {
-        return;
+    if (value != NULL) {
+        gs_buffer_printf(out, " --%s ", flag);
+        gs_terminal_quote(value, out);
     }
-    gs_buffer_printf(out, " --%s ", flag);
-    const size_t start = out->length;
-    gs_terminal_escape(gs_characters_of(value), out);
-    if (value[strspn(value, plain)] == '\0') {
-        return;
-    }
-    const bool has_controls = out->length - start != strlen(value);
-    out->length = start;
-    gs_buffer_text(out, has_controls ? "$'" : "'");
-    for (; *value != '\0'; value++) {
-        if (has_controls && strchr(plain, *value) == NULL) {
-            gs_buffer_printf(out, "\\%03o", (unsigned char)*value);
-        } else {
-            gs_buffer_text(out, *value == '\'' ? "'\\''" : (char[]){*value, '\0'});
-        }
-    }
-    gs_buffer_byte(out, '\'');
 }
 
 /* The node's timestamps have one format, so their order is that of their texts. */

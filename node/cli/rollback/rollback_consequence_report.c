@@ -18,10 +18,6 @@ struct tally {
 /* Counts the key once more, and returns its new count. */
 static uint64_t count_key(struct gs_consequence_report *report, struct gs_table *table, struct gs_slice key) {
     struct tally *tally = gs_rollback_intern(table, &report->arena, key, sizeof *tally);
-    if (tally == NULL) {
-        report->kept_lines.failed = GS_ENOMEM;
-        return 0;
-    }
     return ++tally->count;
 }
 
@@ -134,10 +130,6 @@ static int compare_tallies(const void *a, const void *b) {
 static void write_types(struct gs_consequence_report *report, struct gs_buffer *out) {
     struct tally *sorted = gs_arena_alloc(&report->arena, report->types.count * sizeof *sorted);
     size_t count = 0;
-    if (sorted == NULL) {
-        out->failed = GS_ENOMEM;
-        return;
-    }
     for (void *each = NULL; (each = gs_table_next(&report->types, each)) != NULL;) {
         sorted[count++] = *(struct tally *)each;
     }
@@ -149,7 +141,7 @@ static void write_types(struct gs_consequence_report *report, struct gs_buffer *
     }
 }
 
-int gs_consequence_report_print(struct gs_consequence_report *report, bool follows) {
+void gs_consequence_report_print(struct gs_consequence_report *report, bool follows) {
     struct gs_buffer text = {0};
     gs_places_write(&report->places, &text);
     if (report->count > 0) {
@@ -170,12 +162,10 @@ int gs_consequence_report_print(struct gs_consequence_report *report, bool follo
         gs_buffer_printf(&text, "The rollback affects %" PRIu64 " other players.\n", report->other_players);
     }
     gs_buffer_append(&text, report->caveat.bytes, report->caveat.length);
-    const bool has_failed = text.failed != 0 || report->kept_lines.failed != 0 || report->lines.failed != 0;
-    if (!has_failed && text.length > 0) {
+    if (text.length > 0) {
         gs_print_lines(stdout, gs_contents_of(&text));
     }
     gs_buffer_close(&text);
-    return has_failed ? GS_ENOMEM : 0;
 }
 
 void gs_consequence_report_close(struct gs_consequence_report *report) {

@@ -11,8 +11,8 @@ struct gs_consequence_report {
     uint64_t count, kept;
     struct gs_places places;
     struct gs_buffer dependents_json; /* like the other JSON members, the items of an array */
-    struct gs_buffer kept_lines;      /* also records any failed allocation */
-    uint64_t other_players;           /* the most that one round has found */
+    struct gs_buffer kept_lines;
+    uint64_t other_players; /* the most that one round has found */
     /* Each round of searches replaces the remaining members. */
     struct gs_buffer lines, caveat, rules_json, timers_json;
     uint64_t overwrites, round_players;
@@ -30,8 +30,8 @@ void gs_consequence_report_exclude(struct gs_consequence_report *report, struct 
 void gs_consequence_report_fail(struct gs_consequence_report *report, const char *why);
 /* Adds a line if no dependent event has the type that --keep names. */
 void gs_consequence_report_check_keep(struct gs_consequence_report *report, const char *type);
-/* Prints the report on stdout. Returns 0 or GS_ENOMEM. */
-int gs_consequence_report_print(struct gs_consequence_report *report, bool follows);
+/* Prints the report on stdout. */
+void gs_consequence_report_print(struct gs_consequence_report *report, bool follows);
 void gs_consequence_report_close(struct gs_consequence_report *report);
 
 #endif

@@ -81,7 +81,14 @@ static bool post(struct task *task, struct part part, bool is_dry_run) {
                    is_dry_run && task->run->report.keeps_json ? "&differences=all" : "");
     struct gs_buffer body = {0};
     write_body(task, part, &body);
+    /* With --follow, later rounds cancel what has come to depend on the events meanwhile. */
+    const bool is_guarded = part.count == task->group->count && !task->run->options->follows;
+    struct gs_http_client *client = task->job.connection->client;
+    gs_http_client_require(client, is_guarded && !is_dry_run ? task->group->events[0]->tag : "");
     const bool is_accepted = gs_bulk_post(&task->job, path, &body);
+    if (is_guarded && task->run->is_dry_run) {
+        gs_http_client_read_tag(client, task->group->events[0]->tag);
+    }
     gs_buffer_close(&body);
     return is_accepted;
 }
@@ -149,7 +156,9 @@ static void accept_part(struct task *task, struct part part) {
         }
     }
     task->done += part.count;
+    const char *tag = gs_http_client_header(task->job.connection->client, "Preview-Tag");
     pthread_mutex_lock(&run->bulk.lock);
+    run->digest += tag != nullptr ? strtoull(tag + strspn(tag, "\""), nullptr, 16) : part.count;
     if (task->is_cumulative) {
         gs_buffer_close(&task->preview);
         task->preview = task->job.response;
@@ -169,9 +178,6 @@ static void reject_part(struct task *task, struct part part) {
     for (uint32_t i = 0; i < part.count; i++) {
         free(part.events[i]->failure);
         part.events[i]->failure = strdup(task->job.why);
-        if (part.events[i]->failure == NULL) {
-            gs_bulk_stop(&task->job, "out of memory");
-        }
     }
 }
 
@@ -253,9 +259,7 @@ static bool hold_blocked(struct task *task, struct part *part) {
                 has_stuck ? (struct gs_slice){0} : gs_map_text(gs_map_get(each.value, "obstacle"), "detail");
         }
     }
-    if (gs_found_hold(part->events, part->count) < 0) {
-        gs_bulk_stop(&task->job, "out of memory");
-    }
+    (void)gs_found_hold(part->events, part->count);
     const uint32_t count = part->count;
     part->count = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -291,7 +295,8 @@ static void cancel_part(struct task *task, struct part part, bool seeks_blocked)
     const bool lacks_home = gs_bulk_has_code(&task->job, "home_unreachable");
     const bool breaks_limit =
         gs_bulk_has_code(&task->job, "insufficient_rights") || gs_bulk_has_code(&task->job, "forbidden");
-    if (part.count == 1 || (lacks_home && count_fitting(task, part, 1) == part.count)) {
+    if (part.count == 1 || gs_bulk_has_code(&task->job, "precondition_failed") ||
+        (lacks_home && count_fitting(task, part, 1) == part.count)) {
         reject_part(task, part);
         return;
     }
@@ -357,10 +362,6 @@ void gs_rollback_cancel_group(void *context, struct gs_sender_connection *connec
     task.job = (struct gs_bulk_job){.bulk = &task.run->bulk, .connection = connection, .shard = task.group->shard};
     const struct part all = {task.group->events, task.group->count};
     struct gs_found_event **space = (struct gs_found_event **)calloc(all.count, sizeof(void *));
-    if (space == NULL) {
-        gs_bulk_stop(&task.job, "out of memory");
-        return;
-    }
     const bool fits = count_fitting(&task, all, GS_EVENT_AGGREGATES_MAX) == all.count;
     bool has_timer = false;
     bool was_blocked = false;

@@ -28,7 +28,8 @@ struct gs_rollback_run {
     const struct gs_found_events *found;
     bool is_dry_run;
     bool is_later_round;
-    struct gs_bulk bulk; /* its lock guards `report` */
+    struct gs_bulk bulk; /* its lock guards `digest` and `report` */
+    uint64_t digest;     /* the sum of the accepted previews' tags */
     struct gs_rollback_report report;
 };
 

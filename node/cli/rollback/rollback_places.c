@@ -22,8 +22,8 @@ struct gs_place_group {
     bool offers_keep;
 };
 
-/* Returns the entry for a type, id, path and reason, or NULL when out of memory. A new one has `size` zeroed bytes.
- * The hidden first byte of the key is `kind`. */
+/* Returns the entry for a type, id, path and reason. A new one has `size` zeroed bytes. The hidden first byte of the
+ * key is `kind`. */
 static void *find_entry(struct gs_places *places, char kind, const struct gs_slice parts[4], size_t size) {
     static const char *const separators[] = {"", "/", " ", ""};
     struct gs_buffer key = {0};
@@ -32,9 +32,7 @@ static void *find_entry(struct gs_places *places, char kind, const struct gs_sli
         gs_buffer_text(&key, parts[i].length > 0 ? separators[i] : "");
         gs_terminal_escape(parts[i], &key);
     }
-    void *entry =
-        key.failed == 0 ? gs_rollback_intern(&places->known, &places->arena, gs_contents_of(&key), size) : NULL;
-    places->json.failed = entry == NULL ? GS_ENOMEM : places->json.failed;
+    void *entry = gs_rollback_intern(&places->known, &places->arena, gs_contents_of(&key), size);
     gs_buffer_close(&key);
     return entry;
 }
@@ -73,17 +71,15 @@ void gs_places_add(struct gs_places *places, struct gs_slice aggregate, struct g
                                gs_characters_of(reason)};
     const size_t known = places->known.count;
     const struct gs_table_entry *entry = find_entry(places, 'e', parts, sizeof *entry);
-    if (entry == NULL || places->known.count == known) {
+    if (places->known.count == known) {
         return;
     }
     write_json(aggregate, place, &places->json);
     parts[1].length = 0;
-    const bool is_new_path = find_entry(places, 'p', parts, sizeof *entry) != NULL && places->known.count == known + 2;
+    find_entry(places, 'p', parts, sizeof *entry);
+    const bool is_new_path = places->known.count == known + 2;
     parts[2] = top_field_of(parts[2]);
     struct gs_place_group *group = find_entry(places, 'g', parts, sizeof *group);
-    if (group == NULL) {
-        return;
-    }
     if (group->count++ == 0) {
         *(places->last != NULL ? &places->last->next : &places->first) = group;
         places->last = group;
@@ -116,7 +112,6 @@ void gs_places_write(const struct gs_places *places, struct gs_buffer *out) {
     for (const struct gs_place_group *group = places->first; group != NULL; group = group->next) {
         write_group(group, out);
     }
-    out->failed = places->json.failed != 0 ? places->json.failed : out->failed;
 }
 
 void gs_places_close(struct gs_places *places) {

@@ -9,7 +9,7 @@ struct gs_places {
     struct gs_arena arena;
     struct gs_table known; /* the places, their paths and their groups */
     struct gs_place_group *first, *last;
-    struct gs_buffer json; /* all places, as the items of an array; also records any failed allocation */
+    struct gs_buffer json; /* all places, as the items of an array */
 };
 
 /* Adds a place of a parsed response, unless it is known. `aggregate` is the object that has its type and id. */

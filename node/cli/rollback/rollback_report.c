@@ -26,14 +26,9 @@ static void add_counter(struct gs_rollback_report *report, struct gs_slice aggre
     write_member(aggregate, "aggregateType", " ", &key);
     write_member(shown, "path", "", &key);
     struct counter *counter =
-        key.failed == 0 ? gs_rollback_intern(&report->counters, &report->arena, gs_contents_of(&key), sizeof *counter)
-                        : NULL;
-    if (counter != NULL) {
-        counter->change +=
-            (long double)gs_rollback_integer(shown, "after") - (long double)gs_rollback_integer(shown, "before");
-    } else {
-        report->notes.failed = GS_ENOMEM;
-    }
+        gs_rollback_intern(&report->counters, &report->arena, gs_contents_of(&key), sizeof *counter);
+    counter->change +=
+        (long double)gs_rollback_integer(shown, "after") - (long double)gs_rollback_integer(shown, "before");
     gs_buffer_close(&key);
 }
 
@@ -64,7 +59,6 @@ static void write_value(const char *before, struct gs_slice value, struct gs_buf
     gs_buffer_text(out, before);
     gs_terminal_escape(gs_slice_make(json.bytes, length), out);
     gs_buffer_text(out, length < json.length ? "… (--json has the rest)" : "");
-    out->failed = json.failed != 0 ? json.failed : out->failed;
     gs_buffer_close(&json);
 }
 
@@ -156,8 +150,7 @@ void gs_rollback_report_add_refund(struct gs_rollback_report *report, const stru
     gs_buffer_printf(&detail, "%s, but its possible cause %s stays in effect", spent != NULL ? "" : "it is canceled",
                      cause->id);
     gs_buffer_byte(&detail, '\0');
-    write_event("refund: ", event, detail.failed == 0 ? (const char *)detail.bytes : cause->id, &report->notes,
-                &report->refunds_json);
+    write_event("refund: ", event, (const char *)detail.bytes, &report->notes, &report->refunds_json);
     gs_buffer_close(&detail);
 }
 
@@ -165,7 +158,6 @@ static void write_list(const char *name, const struct gs_buffer *items, struct g
     gs_json_array(out, name);
     gs_buffer_append(out, items->bytes, items->length);
     gs_json_end_array(out);
-    out->failed = items->failed != 0 ? items->failed : out->failed;
 }
 
 void gs_rollback_report_write_json(const struct gs_rollback_report *report, struct gs_buffer *out) {
@@ -198,13 +190,10 @@ static int compare_counters(const void *a, const void *b) {
     return gs_slice_compare(((const struct counter *)a)->entry.key, ((const struct counter *)b)->entry.key);
 }
 
-int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows) {
+void gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows) {
     struct counter *sorted = gs_arena_alloc(&report->arena, (report->counters.count + 1) * sizeof *sorted);
     print_differences(report);
-    if (sorted == NULL || report->notes.failed != 0 || report->differences.failed != 0 ||
-        gs_consequence_report_print(&report->consequences, follows) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_consequence_report_print(&report->consequences, follows);
     const uint64_t known = report->done + report->followed;
     size_t count = 0;
     for (void *each = gs_table_next(&report->counters, NULL); each != NULL;
@@ -241,7 +230,6 @@ int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run,
                  "because each part starts from the current state.\n",
                  report->estimated);
     }
-    return 0;
 }
 
 void gs_rollback_report_close(struct gs_rollback_report *report) {

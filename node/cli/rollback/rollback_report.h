@@ -18,7 +18,7 @@ struct gs_rollback_report {
     struct gs_arena arena;
     struct gs_table counters;
     struct gs_consequence_report consequences;
-    struct gs_buffer notes;       /* lines for the terminal; also records any failed allocation */
+    struct gs_buffer notes;       /* lines for the terminal */
     struct gs_buffer differences; /* the lines of the first ones */
     uint64_t shown_differences, omitted_differences;
     bool lacks_differences;                                        /* a dry run came without them */
@@ -35,8 +35,8 @@ void gs_rollback_report_add_refund(struct gs_rollback_report *report, const stru
                                    const struct gs_found_event *cause, const struct gs_found_amount *spent);
 /* Appends the whole report as members of a JSON object. */
 void gs_rollback_report_write_json(const struct gs_rollback_report *report, struct gs_buffer *out);
-/* Prints the report on stdout. Returns 0 or GS_ENOMEM. */
-int gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows);
+/* Prints the report on stdout. */
+void gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run, bool follows);
 void gs_rollback_report_close(struct gs_rollback_report *report);
 
 #endif

@@ -33,12 +33,14 @@ void *gs_rollback_intern(struct gs_table *table, struct gs_arena *arena, struct 
         randombytes_buf(table->secret, sizeof table->secret);
     }
     struct gs_table_entry *entry = gs_table_find(table, key);
-    if (entry != NULL || (entry = gs_arena_alloc(arena, size)) == NULL) {
+    if (entry != NULL) {
         return entry;
     }
+    entry = gs_arena_alloc(arena, size);
     memset(entry, 0, size);
     entry->key = gs_slice_make(gs_arena_copy(arena, key.bytes, key.length), key.length);
-    return entry->key.bytes != NULL && gs_table_insert(table, entry) == 0 ? entry : NULL;
+    gs_table_insert(table, entry);
+    return entry;
 }
 
 int64_t gs_rollback_integer(struct gs_slice map, const char *name) {
@@ -90,16 +92,12 @@ struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, s
     return (struct gs_found_aggregate *)gs_table_find(&shard->aggregates, gs_characters_of(name));
 }
 
-static int append(struct gs_arena *arena, struct gs_event_group *group, struct gs_found_event *event) {
-    const int error = gs_arena_grow(arena, (void *)&group->events, group->count, &group->capacity, 2, sizeof(void *));
-    if (error == 0) {
-        group->events[group->count++] = event;
-    }
-    return error;
+static void append(struct gs_arena *arena, struct gs_event_group *group, struct gs_found_event *event) {
+    gs_arena_grow(arena, (void *)&group->events, group->count, &group->capacity, 2, sizeof(void *));
+    group->events[group->count++] = event;
 }
 
-/* Returns false when out of memory. */
-static bool add_amounts(struct gs_arena *arena, struct gs_slice change, const struct gs_found_aggregate *aggregate,
+static void add_amounts(struct gs_arena *arena, struct gs_slice change, const struct gs_found_aggregate *aggregate,
                         struct gs_found_event *event) {
     for (struct gs_items op = gs_items_of(gs_map_get(change, "ops")); gs_items_next(&op);) {
         if (gs_slice_is(gs_map_text(op.value, "op"), "increment")) {
@@ -107,12 +105,8 @@ static bool add_amounts(struct gs_arena *arena, struct gs_slice change, const st
                                              gs_rollback_integer(op.value, "by")};
             amount.path.bytes = gs_arena_copy(arena, amount.path.bytes, amount.path.length);
             event->amounts = gs_arena_copy(arena, &amount, sizeof amount);
-            if (amount.path.bytes == NULL || event->amounts == NULL) {
-                return false;
-            }
         }
     }
-    return true;
 }
 
 const struct gs_found_amount *gs_found_spent(const struct gs_found_event *event, const struct gs_found_event *cause) {
@@ -136,9 +130,6 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
     void *aggregates = gs_arena_alloc(&found->arena, count * sizeof(void *));
     char *text = gs_arena_alloc(&found->arena, id.length + 1);
     uint64_t ms = 0;
-    if (event == NULL || aggregates == NULL || text == NULL) {
-        return GS_ENOMEM;
-    }
     if (id.length == 0 || gs_time_parse(gs_map_text(shown, "timestamp"), &ms) != 0) {
         return gs_problem_set(problem, GS_EFORMAT, "", "the node returned a malformed event");
     }
@@ -159,16 +150,17 @@ int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs
         write_name(change, name);
         struct gs_found_aggregate *aggregate =
             gs_rollback_intern(table, &found->arena, gs_characters_of(name), sizeof *aggregate);
-        if (aggregate == NULL || !add_amounts(&found->arena, change, aggregate, event)) {
-            return GS_ENOMEM;
-        }
+        add_amounts(&found->arena, change, aggregate, event);
         event->aggregates[event->count++] = aggregate;
         aggregate->is_erased = gs_item_is_true(gs_map_get(change, "erased"));
         event->has_erased_side |= aggregate->is_erased;
         has_effect |= !aggregate->is_erased;
     }
     found->newest_ms = ms > found->newest_ms ? ms : found->newest_ms;
-    return has_effect ? append(&found->arena, list, event) : 0;
+    if (has_effect) {
+        append(&found->arena, list, event);
+    }
+    return 0;
 }
 
 static void write_parameter(const char *name, struct gs_slice value, struct gs_buffer *path) {
@@ -184,11 +176,7 @@ static void write_parameter(const char *name, struct gs_slice value, struct gs_b
 static void write_time(const char *name, uint64_t ms, struct gs_buffer *path) {
     struct gs_buffer quoted = {0};
     gs_json_time(&quoted, NULL, ms);
-    if (quoted.failed == 0) {
-        write_parameter(name, gs_slice_make(quoted.bytes + 1, quoted.length - 2), path);
-    } else {
-        path->failed = quoted.failed;
-    }
+    write_parameter(name, gs_slice_make(quoted.bytes + 1, quoted.length - 2), path);
     gs_buffer_close(&quoted);
 }
 
@@ -210,7 +198,7 @@ static int fetch_page(struct search *search, struct gs_slice cursor) {
     write_parameter("actor", gs_characters_of(filter->actor != NULL ? filter->actor : ""), &path);
     write_parameter("cursor", cursor, &path);
     gs_buffer_byte(&path, '\0');
-    const int error = path.failed != 0 ? path.failed : fetch(search, (const char *)path.bytes, (struct gs_slice){0});
+    const int error = fetch(search, (const char *)path.bytes, (struct gs_slice){0});
     gs_buffer_close(&path);
     return error;
 }
@@ -247,7 +235,7 @@ int gs_rollback_visit(const struct gs_shards *shards, const struct gs_event_filt
                       void *context) {
     struct search search = {
         .shards = shards, .filter = filter, .connection.client = gs_http_client_new(shards->url, shards->token)};
-    const int error = search.connection.client != NULL ? visit_events(&search, visit, context) : GS_ENOMEM;
+    const int error = visit_events(&search, visit, context);
     gs_buffer_close(&search.response);
     gs_sender_disconnect(&search.connection);
     return error;
@@ -289,17 +277,15 @@ static struct gs_found_aggregate *connect_aggregates(const struct gs_found_event
     return root;
 }
 
-/* Takes `failure`. Returns false when out of memory. */
-static bool hold(struct gs_found_event *event, char *failure) {
+/* Takes `failure`. */
+static void hold(struct gs_found_event *event, char *failure) {
     free(event->failure);
     event->failure = failure;
-    event->is_held = failure != NULL;
-    return event->is_held;
+    event->is_held = true;
 }
 
 int gs_found_hold(struct gs_found_event *const *events, uint32_t count) {
     int held = 0;
-    bool is_whole = true;
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t j = 0; j < events[i]->count; j++) {
             struct gs_found_aggregate *on = events[i]->aggregates[j];
@@ -311,7 +297,7 @@ int gs_found_hold(struct gs_found_event *const *events, uint32_t count) {
                 (void)snprintf(why, sizeof why, "%.*s: %.*s", (int)on->entry.key.length,
                                (const char *)on->entry.key.bytes, (int)on->obstacle.length,
                                (const char *)on->obstacle.bytes);
-                is_whole &= hold(events[i], strdup(why));
+                hold(events[i], strdup(why));
                 held++;
             }
             on->obstacle.length = 0;
@@ -329,11 +315,11 @@ int gs_found_hold(struct gs_found_event *const *events, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         const struct gs_found_aggregate *root = connect_aggregates(events[i], BINDING);
         if (root != NULL && root->blocked != NULL && !events[i]->is_held) {
-            is_whole &= hold(events[i], strdup(root->blocked->failure));
+            hold(events[i], strdup(root->blocked->failure));
             held++;
         }
     }
-    return is_whole ? held : GS_ENOMEM;
+    return held;
 }
 
 static int compare_events(const void *a, const void *b) {
@@ -360,18 +346,18 @@ static void sort_by_cluster(struct gs_event_group *all) {
     }
 }
 
-int gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all) {
+void gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all) {
     const struct gs_event_group *matches = &found->shards[shard.index].matches;
     const struct gs_event_group *dependents = &found->shards[shard.index].dependents;
     all->count = 0;
-    int error = 0;
-    for (uint32_t next = 0, left = dependents->count; error == 0 && (next < matches->count || left > 0);) {
+    for (uint32_t next = 0, left = dependents->count; next < matches->count || left > 0;) {
         const bool is_dependent =
             left > 0 && (next == matches->count || dependents->events[left - 1]->ms >= matches->events[next]->ms);
         struct gs_found_event *event = is_dependent ? dependents->events[--left] : matches->events[next++];
-        error = event->is_done ? 0 : append(&found->arena, all, event);
+        if (!event->is_done) {
+            append(&found->arena, all, event);
+        }
     }
-    return error;
 }
 
 /* Removes the held events, numbers the others, and resets what an earlier division has left in their aggregates. */
@@ -399,11 +385,9 @@ static void begin_division(struct gs_event_group *all) {
     }
 }
 
-int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups) {
+void gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups) {
     struct gs_event_group all = {0};
-    if (gs_found_list_pending(found, shard, &all) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_found_list_pending(found, shard, &all);
     begin_division(&all);
     sort_by_cluster(&all);
     for (uint32_t i = 0; i < all.count; i++) {
@@ -416,12 +400,9 @@ int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, s
             const struct gs_event_group group = {.next = first, .shard = shard};
             first = root->group = gs_arena_copy(&found->arena, &group, sizeof group);
         }
-        if (root->group == NULL || append(&found->arena, root->group, all.events[i]) != 0) {
-            return GS_ENOMEM;
-        }
+        append(&found->arena, root->group, all.events[i]);
     }
     *groups = first;
-    return 0;
 }
 
 int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_filter *filter,
@@ -431,9 +412,7 @@ int gs_rollback_search(const struct gs_shards *shards, const struct gs_event_fil
                             .found = found,
                             .shard = &found->shards[shards->current.index],
                             .connection.client = gs_http_client_new(shards->url, shards->token)};
-    int error = search.connection.client != NULL
-                    ? gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem)
-                    : GS_ENOMEM;
+    int error = gs_bulk_catch_up(shards, true, &found->is_incomplete, &search.problem);
     error = error != 0 ? error : visit_events(&search, add_match, &search);
     error = error != 0 ? error : check_retention(&search); /* afterward, because retention continues meanwhile */
     search.filter = &(struct gs_event_filter){.until_ms = UINT64_MAX, .taken_back = ""};

@@ -3,6 +3,7 @@
 #define GS_NODE_CLI_ROLLBACK_ROLLBACK_SEARCH_H
 
 #include "node/base/table.h"
+#include "node/cli/http_client.h"
 #include "node/cli/shards.h"
 
 struct gs_event_filter {
@@ -50,9 +51,10 @@ struct gs_found_event {
     const struct gs_found_amount *amounts; /* known only for a match */
     /* The remaining members belong to the thread that cancels the group. */
     bool is_done;
-    bool is_held;   /* it has a `failure`, and this round does not try it again */
-    uint8_t rounds; /* in which it was tried */
-    char *failure;  /* why the last attempt failed; owned until the pass ends */
+    bool is_held;               /* it has a `failure`, and this round does not try it again */
+    uint8_t rounds;             /* in which it was tried */
+    char *failure;              /* why the last attempt failed; owned until the pass ends */
+    char tag[GS_HTTP_TAG_SIZE]; /* in the first event of a group, of the preview of the whole group; or empty */
 };
 
 /* Events that are connected through their aggregates. No other group refers to these aggregates.
@@ -82,8 +84,8 @@ struct gs_found_events {
     bool is_incomplete; /* a node may lack matching events; the reason was printed */
 };
 
-/* Returns the entry of a table, which may be zero-initialized, or NULL when out of memory. A new entry has `size`
- * zeroed bytes and a copy of the key, both in `arena`. */
+/* Returns the entry of a table, which may be zero-initialized. A new entry has `size` zeroed bytes and a copy of the
+ * key, both in `arena`. */
 void *gs_rollback_intern(struct gs_table *table, struct gs_arena *arena, struct gs_slice key, size_t size);
 /* Returns an integer member of a parsed response, or 0. */
 int64_t gs_rollback_integer(struct gs_slice map, const char *name);
@@ -96,23 +98,23 @@ typedef int (*gs_rollback_visit_fn)(void *context, struct gs_slice event);
 /* Visits the matching events of `shards->current`, newest first. Returns 0 or an error, and prints nothing. */
 int gs_rollback_visit(const struct gs_shards *shards, const struct gs_event_filter *filter, gs_rollback_visit_fn visit,
                       void *context);
-/* Appends an event of a parsed response to `list`, unless it changed only erased aggregates. Returns 0, GS_ENOMEM, or
- * GS_EFORMAT with a problem. */
+/* Appends an event of a parsed response to `list`, unless it changed only erased aggregates. Returns 0 or GS_EFORMAT
+ * with a problem. */
 int gs_found_add(struct gs_found_events *found, struct gs_shard shard, struct gs_slice shown,
                  struct gs_event_group *list, struct gs_problem *problem);
 /* Returns the aggregate that an item of a parsed response names, or NULL if no found event has changed it. */
 struct gs_found_aggregate *gs_found_lookup(const struct gs_found_shard *shard, struct gs_slice item);
 /* Returns an amount that `event` took from a counter which `cause` had raised, or NULL. */
 const struct gs_found_amount *gs_found_spent(const struct gs_found_event *event, const struct gs_found_event *cause);
-/* Lists the matches and dependent events that are not done, newest first. Returns 0 or GS_ENOMEM. */
-int gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all);
+/* Lists the matches and dependent events that are not done, newest first. */
+void gs_found_list_pending(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group *all);
 /* Holds back the events on the aggregates that have an `obstacle`, and all that are connected to a held event through
  * binding aggregates. A cause and its dependent events therefore stay in effect together, while a market that only
- * collects fees connects nobody. Returns the number of newly held events, or GS_ENOMEM. */
+ * collects fees connects nobody. Returns the number of newly held events. */
 int gs_found_hold(struct gs_found_event *const *events, uint32_t count);
-/* Divides the pending events of a shard that are not held into groups, which it puts before `*groups`.
- * Earlier groups of the shard become invalid. Returns 0 or GS_ENOMEM. */
-int gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups);
+/* Divides the pending events of a shard that are not held into groups, which it puts before `*groups`. Earlier groups
+ * of the shard become invalid. */
+void gs_found_make_groups(struct gs_found_events *found, struct gs_shard shard, struct gs_event_group **groups);
 void gs_found_close(struct gs_found_events *found);
 
 #endif

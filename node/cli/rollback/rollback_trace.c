@@ -25,10 +25,6 @@ static int compare_ids(const void *a, const void *b) {
 static void write_body(const struct gs_rollback_options *options, struct gs_found_event *const *events, uint32_t count,
                        struct gs_buffer *out) {
     struct id *ids = calloc(count, sizeof *ids);
-    if (ids == NULL) {
-        out->failed = GS_ENOMEM;
-        return;
-    }
     for (uint32_t i = 0; i < count; i++) {
         ids[i].text = events[i]->id;
         (void)gs_rollback_event_parse(gs_characters_of(ids[i].text), &ids[i].event);
@@ -61,9 +57,8 @@ struct trace {
 
 /* Closes `body`. */
 static int post(struct trace *trace, const char *path, struct gs_buffer *body) {
-    const int error = body->failed != 0 ? body->failed
-                                        : gs_bulk_fetch(&trace->connection, trace->shards->current, path,
-                                                        gs_contents_of(body), &trace->response, &trace->problem);
+    const int error = gs_bulk_fetch(&trace->connection, trace->shards->current, path, gs_contents_of(body),
+                                    &trace->response, &trace->problem);
     gs_buffer_close(body);
     return error;
 }
@@ -130,7 +125,8 @@ static int release_canceled(struct trace *trace, struct gs_found_event *const *e
 static int hold_blocked(struct trace *trace, const struct gs_found_shard *shard) {
     struct gs_event_group pending = {0};
     struct gs_found_event **others = (struct gs_found_event **)calloc(shard->matches.count, sizeof(void *));
-    int result = others != NULL ? gs_found_list_pending(trace->found, trace->shards->current, &pending) : GS_ENOMEM;
+    gs_found_list_pending(trace->found, trace->shards->current, &pending);
+    int result = 0;
     for (uint32_t i = 0; i < pending.count; i++) {
         pending.events[i]->is_held = false;
     }
@@ -202,10 +198,10 @@ int gs_rollback_trace(const struct gs_shards *shards, struct gs_found_events *fo
                           .found = found,
                           .run = run,
                           .connection.client = gs_http_client_new(shards->url, shards->token)};
-    int error = trace.connection.client != NULL ? 0 : GS_ENOMEM;
+    int error = 0;
     if (run->options->skips_search) {
         error = gs_problem_set(&trace.problem, GS_EUNSUPPORTED, "", "--no-consequences has skipped the search");
-    } else if (error == 0) {
+    } else {
         gs_http_client_limit(trace.connection.client, TIMEOUT_S);
         error = trace_slices(&trace, &shard->matches);
         error = error == 0 && run->options->follows ? hold_blocked(&trace, shard) : error;

@@ -47,8 +47,8 @@ int gs_backend_read_part(void *core, struct gs_slice name, struct gs_buffer *out
     const size_t start = out->length;
     struct gs_reader reader;
     read_member(gs_backend_part_cell(core, name), GS_PART_MEMBER, out);
-    if (out->failed != 0 || out->length == start) {
-        return out->failed != 0 ? out->failed : GS_ENOTFOUND;
+    if (out->length == start) {
+        return GS_ENOTFOUND;
     }
     gs_reader_init(&reader, out->bytes + start, out->length - start);
     gs_read_array_exact(&reader, 1);
@@ -65,20 +65,15 @@ struct gs_slice gs_backend_unwrap(struct gs_slice value) {
     return gs_items_next(&element) ? element.value : (struct gs_slice){0};
 }
 
-int gs_backend_read_head(const struct gs_core *core, const char *member, struct gs_backend_head *ret_head) {
+void gs_backend_read_head(const struct gs_core *core, const char *member, struct gs_backend_head *ret_head) {
     const struct gs_cell *cell = gs_backend_cell(core, gs_characters_of(GS_BACKEND_HEAD));
     *ret_head = (struct gs_backend_head){0};
     read_member(cell, "current", &ret_head->current);
     read_member(cell, member, &ret_head->entries);
-    if (ret_head->current.failed != 0 || ret_head->entries.failed != 0) {
-        gs_backend_head_close(ret_head);
-        return GS_ENOMEM;
-    }
     const struct gs_slice current = gs_backend_unwrap(gs_contents_of(&ret_head->current));
     ret_head->key = gs_map_text(current, "key");
     ret_head->exclusive = gs_map_text(current, "exclusive");
     ret_head->pruned = gs_map_text(current, "pruned");
-    return 0;
 }
 
 void gs_backend_head_close(struct gs_backend_head *head) {
@@ -115,7 +110,7 @@ static int load_page(void *context, uint32_t number, struct gs_slice *ret_bytes)
     const int error = page->bytes.length > 0 ? 0 : gs_backend_read_part(open->core, page->part, &page->bytes);
     if (error != 0) {
         gs_buffer_close(&page->bytes);
-        return error == GS_ENOMEM ? error : GS_EFORMAT;
+        return GS_EFORMAT;
     }
     *ret_bytes = gs_contents_of(&page->bytes);
     return 0;
@@ -133,27 +128,21 @@ static void free_table(struct open_table *open) {
 static int open_table(struct gs_core *core, struct gs_slice name, struct gs_slice entry, struct open_table **ret_open) {
     const struct gs_slice parts = gs_map_get(gs_backend_unwrap(entry), "parts");
     struct open_table *open = calloc(1, sizeof *open + gs_items_of(parts).left * sizeof(struct page));
-    if (open == NULL) {
-        return GS_ENOMEM;
-    }
     open->core = core;
     open->table = (struct gs_data_table){.page = load_page, .context = open};
     gs_buffer_append(&open->entry, name.bytes, name.length);
     gs_buffer_append(&open->entry, parts.bytes, parts.length);
-    int error = open->entry.failed;
-    if (error == 0) {
-        open->link.key = gs_slice_make(open->entry.bytes, name.length);
-        struct gs_items part = gs_items_of(gs_slice_make(open->entry.bytes + name.length, parts.length));
-        while (gs_items_next(&part)) {
-            open->pages[open->table.page_count++].part = gs_item_text(part.value);
-        }
-        error = gs_data_table_open(&open->table);
+    open->link.key = gs_slice_make(open->entry.bytes, name.length);
+    struct gs_items part = gs_items_of(gs_slice_make(open->entry.bytes + name.length, parts.length));
+    while (gs_items_next(&part)) {
+        open->pages[open->table.page_count++].part = gs_item_text(part.value);
     }
-    error = error != 0 ? error : gs_table_insert(&core->backend->tables, &open->link);
+    int error = gs_data_table_open(&open->table);
     if (error != 0) {
         free_table(open);
         return error;
     }
+    gs_table_insert(&core->backend->tables, &open->link);
     *ret_open = open;
     return 0;
 }
@@ -163,11 +152,9 @@ int gs_backend_table(struct gs_core *core, struct gs_slice name, struct gs_data_
     int error = 0;
     if (open == NULL) {
         struct gs_backend_head head;
-        error = gs_backend_read_head(core, "tables", &head);
+        gs_backend_read_head(core, "tables", &head);
         const struct gs_slice entry = gs_items_find(gs_contents_of(&head.entries), name);
-        if (error == 0) {
-            error = gs_backend_is_in_force(&head, entry) ? open_table(core, name, entry, &open) : GS_ENOTFOUND;
-        }
+        error = gs_backend_is_in_force(&head, entry) ? open_table(core, name, entry, &open) : GS_ENOTFOUND;
         gs_backend_head_close(&head);
     }
     if (error == 0) {

@@ -35,11 +35,11 @@ struct gs_backend_head {
 /* Returns the aggregate gs.action/ID if it exists, or NULL. */
 struct gs_cell *gs_backend_cell(const struct gs_core *core, struct gs_slice id);
 struct gs_cell *gs_backend_part_cell(const struct gs_core *core, struct gs_slice name);
-/* A gs_part_read_fn, whose context is the core. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
+/* A gs_part_read_fn, whose context is the core. Returns 0 or GS_ENOTFOUND. */
 int gs_backend_read_part(void *core, struct gs_slice name, struct gs_buffer *out);
 
-/* Reads the head with its map `member`. Both are empty if there is no head. Returns 0 or GS_ENOMEM. */
-int gs_backend_read_head(const struct gs_core *core, const char *member, struct gs_backend_head *ret_head);
+/* Reads the head with its map `member`. Both are empty if there is no head. */
+void gs_backend_read_head(const struct gs_core *core, const char *member, struct gs_backend_head *ret_head);
 void gs_backend_head_close(struct gs_backend_head *head);
 /* Returns the only element of a register's array, or an empty slice. */
 struct gs_slice gs_backend_unwrap(struct gs_slice value);
@@ -50,8 +50,8 @@ bool gs_backend_is_pruned(const struct gs_backend_head *head, struct gs_slice en
 /* Returns the time in a deployment's key, or 0. */
 uint64_t gs_backend_key_ms(struct gs_slice key);
 
-/* Finds a table that is in force. It is borrowed until gs_backend_generation changes. Returns 0, GS_ENOMEM,
- * GS_ENOTFOUND, or GS_EFORMAT if its parts are missing or invalid. Its readers return the latter too. */
+/* Finds a table that is in force. It is borrowed until gs_backend_generation changes. Returns 0, GS_ENOTFOUND, or
+ * GS_EFORMAT if its parts are missing or invalid. Its readers return the latter too. */
 int gs_backend_table(struct gs_core *core, struct gs_slice name, struct gs_data_table **ret_table);
 uint64_t gs_backend_generation(const struct gs_core *core);
 

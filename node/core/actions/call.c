@@ -10,8 +10,8 @@
 #include "node/core/actions/seeding.h"
 #include "node/core/closing/lease.h"
 #include "node/core/cold/cold.h"
-#include "node/core/forks/repeat.h"
 #include "node/core/home/home.h"
+#include "node/core/lost/repeat.h"
 #include "node/core/replica.h"
 #include "node/core/rules/checks.h"
 #include "node/core/waits/waits.h"
@@ -39,8 +39,8 @@ bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command) {
     }
     struct gs_table_entry *earlier = NULL;
     call->progress.entry.key = gs_slice_make(call->write.idempotency.key, sizeof call->write.idempotency.key);
-    call->progress.holds_key =
-        gs_table_insert_new(&core->calls->by_key, &call->progress.entry, &earlier) == 0 && earlier == NULL;
+    gs_table_insert_new(&core->calls->by_key, &call->progress.entry, &earlier);
+    call->progress.holds_key = earlier == NULL;
     return !call->progress.holds_key;
 }
 
@@ -69,13 +69,15 @@ void gs_calls_begin(struct gs_core *core, struct gs_command *command) {
     (void)gs_calls_is_duplicate(core, command);
 }
 
-int gs_calls_discard(struct gs_core *core, struct gs_command *command) {
+void gs_calls_discard(struct gs_core *core, struct gs_command *command) {
     struct gs_action_call *call = command->request.write.call;
     if (call == NULL) {
-        return 0;
+        return;
     }
     const bool has_homes = command->result.write.items != NULL && command->result.write.items[0].at_home;
-    const int error = has_homes ? gs_homes_look_at_unused(core, &call->write) : 0;
+    if (has_homes) {
+        gs_homes_look_at_unused(core, &call->write);
+    }
     call->write.changes = NULL;
     call->write.change_count = 0;
     call->write.detached = call->result = call->reason = (struct gs_slice){0};
@@ -85,7 +87,6 @@ int gs_calls_discard(struct gs_core *core, struct gs_command *command) {
         command->result.write.items[0] = (struct gs_write_result){.arena = &command->arena};
     }
     gs_arena_close(&call->progress.arena);
-    return error;
 }
 
 static int find_action(const struct gs_action_run *run, const struct gs_stored_action **ret_action,
@@ -133,9 +134,6 @@ static int invoke(struct gs_action_run *run, struct gs_script_pause *pause, stru
     if (pause == NULL && action->revision[0] != '\0') {
         const size_t length = strlen(action->revision);
         const void *copy = gs_arena_copy(run->arena, action->revision, length);
-        if (copy == NULL) {
-            return GS_ENOMEM;
-        }
         call->revision = gs_slice_make(copy, length);
     }
     gs_timing_lap(run->core->timing, GS_TIMING_WORK);
@@ -172,8 +170,8 @@ static int run_function(struct gs_action_run *run, struct gs_slice *args, struct
     if (outcome.has_drawn && run->command->request.write.repeat != NULL) {
         run->command->request.write.repeat->has_drawn = true;
     }
-    if (error <= 0 && gs_action_run_warn_for_sandbox(run, outcome.warning) != 0) {
-        return GS_ENOMEM;
+    if (error <= 0) {
+        gs_action_run_warn_for_sandbox(run, outcome.warning);
     }
     const int refusal = error <= 0 ? gs_draws_admit(run, outcome.has_drawn, result) : 0;
     if (refusal != 0 || !run->has_started) {
@@ -267,9 +265,9 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
     if (gs_calls_are_paused(core)) {
         return gs_gate_wait(command, GS_WAIT_YIELD, core->mono_ms + 1);
     }
-    if (gs_calls_discard(core, command) != 0 ||
-        (command->result.write.items == NULL && gs_write_allocate_results(command) != 0)) {
-        return gs_gate_reject(command, GS_ENOMEM);
+    gs_calls_discard(core, command);
+    if (command->result.write.items == NULL) {
+        gs_write_allocate_results(command);
     }
     const uint64_t steps_before = call->steps;
     if (core->calls->step_cost == 0) {
@@ -294,7 +292,9 @@ int gs_calls_run(struct gs_core *core, struct gs_command *command) {
         gs_repeat_note_use(core, repeat, it->key.aggregate_type, it->key.aggregate_id);
     }
     gs_action_run_release(&run);
-    error = error != 0 ? error : gs_homes_extend_needs(core, command);
+    if (error == 0) {
+        gs_homes_extend_needs(core, command);
+    }
     if (error != 0 || call->is_dry_run || call->write.change_count == 0) {
         return end_without_event(command->result.write.items, error);
     }

@@ -23,8 +23,8 @@ bool gs_calls_is_duplicate(struct gs_core *core, struct gs_command *command);
 int gs_calls_run(struct gs_core *core, struct gs_command *command);
 /* Runs the function for a scout (scout.h). Returns true if it has paused at `run->missing`. */
 bool gs_calls_scout(struct gs_action_run *run, struct gs_script_pause *pause);
-/* Drops what the latest run produced, if the command is a call. Returns 0 or GS_ENOMEM. */
-int gs_calls_discard(struct gs_core *core, struct gs_command *command);
+/* Drops what the latest run produced, if the command is a call. */
+void gs_calls_discard(struct gs_core *core, struct gs_command *command);
 
 /* True if calls have used their share of this step. Further calls are postponed, so that other work is not delayed. */
 bool gs_calls_are_paused(const struct gs_core *core);

@@ -25,7 +25,7 @@ enum {
     BYTES_PER_STEP = 5,
     ENTRY_STEPS = 2,
     COUNTED_PER_STEP = 4,
-    ROOT_ENTRY_STEPS = 5, /* the root has no cached count */
+    ROOT_ENTRY_STEPS = 5, /* pricing counts the root's names */
     PAGE_STEPS = 30,
     MEMBER_STEPS = 15
 };
@@ -38,7 +38,7 @@ uint32_t gs_action_price_lookup(const struct gs_aggregate *state) {
     return is_large(state) ? LARGE_LOOKUP_STEPS : LOOKUP_STEPS;
 }
 
-/* Every page counts the map's members. Only a page that is selected by position also scans up to that position. */
+/* An upper bound: a page counts the map's members if they have no cached count, and then finds its position. */
 static uint64_t price_map_search(const struct gs_aggregate *state, const struct gs_path *path,
                                  const struct gs_entries_wanted *wanted) {
     const uint64_t items = gs_workload_of_map_scan(state, path);
@@ -51,9 +51,7 @@ static uint64_t price_map_search(const struct gs_aggregate *state, const struct 
 
 int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate *state, const struct gs_schema *schema,
                             struct gs_path path, const struct gs_entries_wanted *wanted, struct gs_problem *problem) {
-    if (gs_schema_resolve_path(schema, state, run->arena, &path) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_schema_resolve_path(schema, state, run->arena, &path);
     const int type = path.depth > 0 ? gs_aggregate_field(state, &path, NULL) : GS_TYPE_MAP;
     uint64_t steps = PAGE_STEPS + (uint64_t)wanted->member_count * MEMBER_STEPS;
     if (path.depth == 0) {
@@ -119,16 +117,15 @@ static uint64_t price_change(const struct gs_action_run *run, const struct gs_ac
     return factor * (CHANGE_STEPS + price_new_values(target->change)) + op_steps * target->change->op_count;
 }
 
-static int add_workload(const struct gs_action_run *run, const struct gs_action_target *target,
-                        struct gs_workload *workload) {
+static void add_workload(const struct gs_action_run *run, const struct gs_action_target *target,
+                         struct gs_workload *workload) {
     const bool deletes = target->change->kind == GS_WRITE_DELETE;
     const struct gs_op *ops = &gs_action_delete_op;
-    if (!deletes && gs_write_stored_ops(run->core, target->change, target->state, run->arena, &ops) != 0) {
-        return GS_ENOMEM;
+    if (!deletes) {
+        gs_write_stored_ops(run->core, target->change, target->state, run->arena, &ops);
     }
     gs_workload_add_ops(workload, target->state, ops, deletes ? 1 : target->change->op_count,
                         (CALL_STEPS_MAX - run->function_steps) / SCANNED_STEPS);
-    return 0;
 }
 
 int gs_action_charge_write(const struct gs_action_run *run, struct gs_problem *problem) {
@@ -136,8 +133,8 @@ int gs_action_charge_write(const struct gs_action_run *run, struct gs_problem *p
     uint64_t steps = run->call->write.detached.length / BYTES_PER_STEP;
     for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         steps += target->change != NULL ? price_change(run, target) : 0;
-        if (target->change != NULL && target->state != NULL && add_workload(run, target, &workload) != 0) {
-            return GS_ENOMEM;
+        if (target->change != NULL && target->state != NULL) {
+            add_workload(run, target, &workload);
         }
     }
     if (steps > WRITE_STEPS_MAX) {

@@ -9,13 +9,13 @@
 /* Returns the steps of finding one field in `state`, beyond what the sandbox charges. */
 uint32_t gs_action_price_lookup(const struct gs_aggregate *state);
 
-/* Charges the run for finding the wanted entries of the collection at `path`. Returns 0, GS_ENOMEM, or GS_ETOOBIG if
- * that alone would exceed half of the run's budget. */
+/* Charges the run for finding the wanted entries of the collection at `path`. Returns 0 or GS_ETOOBIG if that alone
+ * would exceed half of the run's budget. */
 int gs_action_charge_search(struct gs_action_run *run, const struct gs_aggregate *state, const struct gs_schema *schema,
                             struct gs_path path, const struct gs_entries_wanted *wanted, struct gs_problem *problem);
 
-/* Charges the call for writing the run's changes, whose aggregates must be loaded. Returns 0, GS_ENOMEM, GS_ECHECK if
- * the function produced too much, or GS_ETOOBIG if the changes remove or replace too much existing state. */
+/* Charges the call for writing the run's changes, whose aggregates must be loaded. Returns 0, GS_ECHECK if the function
+ * produced too much, or GS_ETOOBIG if the changes remove or replace too much existing state. */
 int gs_action_charge_write(const struct gs_action_run *run, struct gs_problem *problem);
 
 #endif

@@ -30,7 +30,7 @@ static int yield(const struct view *view, int error, struct gs_buffer *buffer, s
     const void *copy = error == 0 ? gs_arena_copy(view->run->arena, buffer->bytes, buffer->length) : NULL;
     *ret_value = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
     gs_buffer_close(buffer);
-    return error == GS_EFORMAT ? GS_ECHECK : error != 0 || copy != NULL ? error : GS_ENOMEM;
+    return error == GS_EFORMAT ? GS_ECHECK : error;
 }
 
 static int read_element(void *context, uint32_t index, struct gs_slice *ret_value) {
@@ -56,7 +56,7 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
         error = value.length > WHOLE_BYTES_MAX ? GS_ETOOBIG : gs_data_table_row(view->table, &rows, i, &value);
     }
     ret_found->kind = value.length > 0 ? GS_SCRIPT_VALUE : GS_SCRIPT_ABSENT;
-    return yield(view, error != 0 ? error : value.failed, &value, &ret_found->value);
+    return yield(view, error, &value, &ret_found->value);
 }
 
 static int list_ids(void *context, const struct gs_path *path, struct gs_slice *ret_names) {
@@ -86,8 +86,7 @@ static int select_rows(struct view *view, const struct gs_script_selection *sele
     } else if (gs_key_read_integer(gs_item_text(selection->value), &integer)) {
         gs_write_int(&other, integer);
     }
-    error = other.failed;
-    if (error == 0 && other.length > 0) {
+    if (other.length > 0) {
         error = gs_data_table_select(view->table, selection->column, gs_contents_of(&other), &view->rows);
     }
     gs_buffer_close(&other);
@@ -99,9 +98,6 @@ int gs_action_data(void *context, const struct gs_script_selection *selection,
     struct gs_action_run *run = context;
     const struct gs_slice name = selection->table;
     struct view *view = gs_arena_alloc(run->arena, sizeof *view);
-    if (view == NULL) {
-        return GS_ENOMEM;
-    }
     *view = (struct view){.source = {.context = view, .find = find, .names = list_ids, .peek = find, .count = count},
                           .run = run,
                           .generation = gs_backend_generation(run->core)};

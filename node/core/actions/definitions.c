@@ -41,15 +41,13 @@ static struct entry *find_entry(const struct gs_core *core, struct gs_slice name
 
 static struct entry *get_entry(struct gs_core *core, struct gs_slice name) {
     struct entry *entry = find_entry(core, name);
-    if (entry != NULL || (entry = calloc(1, sizeof *entry + name.length)) == NULL) {
+    if (entry != NULL) {
         return entry;
     }
+    entry = calloc(1, sizeof *entry + name.length);
     memcpy(entry->name, name.bytes, name.length);
     entry->link.key = gs_slice_make(entry->name, name.length);
-    if (gs_table_insert(&core->action_table->entries, &entry->link) != 0) {
-        free(entry);
-        return NULL;
-    }
+    gs_table_insert(&core->action_table->entries, &entry->link);
     return entry;
 }
 
@@ -80,134 +78,117 @@ static void redefine(struct gs_core *core, struct entry *entry, bool exists) {
     }
 }
 
-static int read_definition(const struct gs_aggregate *aggregate, struct entry *entry) {
+static void read_definition(const struct gs_aggregate *aggregate, struct entry *entry) {
     const struct gs_slice member = gs_slice_make(GS_ACTION_MEMBER, strlen(GS_ACTION_MEMBER));
     struct gs_reader reader;
     (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &member}, &entry->value);
     gs_reader_init(&reader, entry->value.bytes, entry->value.length);
     gs_read_array_exact(&reader, 1);
-    const int error =
-        gs_action_definition_read(gs_read_value(&reader), &entry->arena, &entry->action.definition, &entry->defect);
-    return error == GS_ENOMEM ? error : entry->value.failed;
+    gs_action_definition_read(gs_read_value(&reader), &entry->arena, &entry->action.definition, &entry->defect);
 }
 
-/* Records why a part could not be used. Returns 0 or GS_ENOMEM. */
-static int note_missing(struct gs_core *core, struct entry *entry, int error) {
-    if (error == GS_ENOMEM) {
-        return error;
-    }
+/* Records why a part could not be used. */
+static void note_missing(struct gs_core *core, struct entry *entry) {
     core->action_table->lacks_parts = true;
     (void)gs_problem_set(&entry->defect, GS_ENOTFOUND, NULL, "a part of its revision is missing; apply it again");
-    return 0;
 }
 
 /* `listed` is the action's entry in the head. An unchanged action keeps its compiled script. */
-static int read_stub(struct gs_core *core, struct entry *entry, struct gs_slice listed) {
+static void read_stub(struct gs_core *core, struct entry *entry, struct gs_slice listed) {
     const struct gs_slice part = gs_map_text(listed, "part");
     const struct gs_slice revision = gs_map_text(listed, "revision");
-    int error = 0;
     if (part.length == 0 || !gs_slice_is(part, entry->part) || entry->defect.code == GS_ENOTFOUND) {
         redefine(core, entry, true);
-        error = gs_backend_read_part(core, part, &entry->value);
+        const int error = gs_backend_read_part(core, part, &entry->value);
         if (error == 0 && gs_part_is_map(gs_contents_of(&entry->value))) {
-            error = gs_action_definition_read(gs_contents_of(&entry->value), &entry->arena, &entry->action.definition,
-                                              &entry->defect);
+            (void)gs_action_definition_read(gs_contents_of(&entry->value), &entry->arena, &entry->action.definition,
+                                            &entry->defect);
         } else {
-            error = note_missing(core, entry, error);
+            note_missing(core, entry);
         }
     }
-    if (error != GS_ENOMEM && part.length > 0 && revision.length > 0) {
+    if (part.length > 0 && revision.length > 0) {
         (void)snprintf(entry->part, sizeof entry->part, "%.*s", (int)part.length, (const char *)part.bytes);
         (void)snprintf(entry->action.revision, sizeof entry->action.revision, "%.*s", (int)revision.length,
                        (const char *)revision.bytes);
     }
-    return error == GS_ENOMEM ? error : 0;
 }
 
-/* Brings the actions of revisions up to date. Returns 0 or GS_ENOMEM. */
-static int refresh(struct gs_core *core) {
+/* Brings the actions of revisions up to date. */
+static void refresh(struct gs_core *core) {
     struct gs_action_table *table = core->action_table;
     if (table == NULL || !table->is_stale) {
-        return 0;
+        return;
     }
     struct gs_backend_head head;
-    int error = gs_backend_read_head(core, "actions", &head);
-    for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); error == 0 && gs_items_next(&each);) {
+    gs_backend_read_head(core, "actions", &head);
+    for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
         struct entry *entry = get_entry(core, each.name);
-        error = entry != NULL ? 0 : GS_ENOMEM;
-        if (entry != NULL && !entry->is_single && gs_backend_is_in_force(&head, each.value)) {
+        if (!entry->is_single && gs_backend_is_in_force(&head, each.value)) {
             entry->is_listed = true;
-            error = read_stub(core, entry, gs_backend_unwrap(each.value));
+            read_stub(core, entry, gs_backend_unwrap(each.value));
         }
     }
     for (struct gs_table_entry *link = NULL; (link = gs_table_next(&table->entries, link)) != NULL;) {
         struct entry *entry = (struct entry *)link;
-        if (error == 0 && entry->exists && !entry->is_single && !entry->is_listed) {
+        if (entry->exists && !entry->is_single && !entry->is_listed) {
             redefine(core, entry, false);
         }
         entry->is_listed = false;
     }
     gs_backend_head_close(&head);
-    table->is_stale = error != 0;
-    return error;
+    table->is_stale = false;
 }
 
-/* Returns NULL if the action does not exist, or memory is exhausted. */
+/* Returns NULL if the action does not exist. */
 static struct entry *find_current(struct gs_core *core, struct gs_slice name) {
-    struct entry *entry = refresh(core) == 0 ? find_entry(core, name) : NULL;
+    refresh(core);
+    struct entry *entry = find_entry(core, name);
     return entry != NULL && entry->exists ? entry : NULL;
 }
 
-static int report_absent(const struct gs_core *core, struct gs_slice name, struct gs_problem *problem) {
-    const int error = core->action_table != NULL && core->action_table->is_stale ? GS_ENOMEM : GS_ENOTFOUND;
-    (void)gs_problem_set(problem, error, NULL,
-                         error == GS_ENOMEM ? "out of memory for \"%.*s\"" : "there is no action \"%.*s\"",
-                         (int)name.length, (const char *)name.bytes);
-    return error;
+static int report_absent(struct gs_slice name, struct gs_problem *problem) {
+    return gs_problem_set(problem, GS_ENOTFOUND, NULL, "there is no action \"%.*s\"", (int)name.length,
+                          (const char *)name.bytes);
 }
 
-int gs_actions_follow(struct gs_core *core, const struct gs_cell *cell) {
+void gs_actions_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (!gs_slice_is(gs_cell_type(cell), GS_ACTION_TYPE)) {
-        return 0;
+        return;
     }
     const struct gs_slice id = gs_cell_id(cell);
-    if (core->action_table == NULL && (core->action_table = calloc(1, sizeof *core->action_table)) == NULL) {
-        return GS_ENOMEM;
+    if (core->action_table == NULL) {
+        core->action_table = calloc(1, sizeof *core->action_table);
     }
     struct gs_action_table *table = core->action_table;
     if (gs_action_check_name(id, NULL) != 0) {
         table->is_stale = table->is_stale || table->lacks_parts || gs_slice_is(id, GS_BACKEND_HEAD);
         table->lacks_parts = table->lacks_parts && !table->is_stale;
         gs_backend_follow(core, cell);
-        return 0;
+        return;
     }
     struct entry *entry = get_entry(core, id);
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     entry->is_single = gs_aggregate_exists(cell->aggregate);
     if (!entry->is_single) {
         table->is_stale = true;
-        return 0;
+        return;
     }
     redefine(core, entry, true);
-    return read_definition(cell->aggregate, entry);
+    read_definition(cell->aggregate, entry);
 }
 
 int gs_actions_document(struct gs_core *core, struct gs_slice name, struct gs_buffer *out, struct gs_problem *problem) {
     const struct entry *entry = find_current(core, name);
     if (entry == NULL) {
-        return report_absent(core, name, problem);
+        return report_absent(name, problem);
     }
     if (entry->is_single) {
         const struct gs_slice document = gs_backend_unwrap(gs_contents_of(&entry->value));
         gs_buffer_append(out, document.bytes, document.length);
-        return out->failed;
+        return 0;
     }
     const int error = gs_revision_expand(gs_contents_of(&entry->value), gs_backend_read_part, core, out);
-    return error == 0 || error == GS_ENOMEM
-               ? error
-               : gs_problem_set(problem, GS_ENOTFOUND, NULL, "a part of the action's revision is missing");
+    return error == 0 ? 0 : gs_problem_set(problem, GS_ENOTFOUND, NULL, "a part of the action's revision is missing");
 }
 
 static void limit_time(const struct gs_script_calls *calls, struct gs_scripts *sandbox, uint64_t (*busy_us)(void)) {
@@ -217,25 +198,23 @@ static void limit_time(const struct gs_script_calls *calls, struct gs_scripts *s
     calls->set_clock(sandbox, busy_us);
 }
 
-/* Returns 0 or GS_ENOMEM. Any other failure is permanent, and is recorded in the entry. */
-static int compile(struct gs_core *core, struct entry *entry) {
+/* A failure is permanent, and is recorded in the entry. */
+static void compile(struct gs_core *core, struct entry *entry) {
     struct gs_slice source = entry->action.definition.source;
     struct gs_slice lib = entry->action.definition.lib;
     struct gs_buffer document = {0};
     struct gs_problem problem = {0};
     if (core->config.scripts == NULL) {
         (void)gs_problem_set(&entry->defect, GS_EUNSUPPORTED, NULL, "the node has no Lua sandbox");
-        return 0;
+        return;
     }
     struct gs_scripts *sandbox = gs_check_sandbox(core);
-    if (sandbox == NULL) {
-        return GS_ENOMEM;
-    }
     if (!entry->is_single) {
         const int error = gs_revision_expand(gs_contents_of(&entry->value), gs_backend_read_part, core, &document);
         if (error != 0) {
             gs_buffer_close(&document);
-            return note_missing(core, entry, error);
+            note_missing(core, entry);
+            return;
         }
         source = gs_map_text(gs_contents_of(&document), "source");
         lib = gs_map_get(gs_contents_of(&document), "lib");
@@ -243,15 +222,11 @@ static int compile(struct gs_core *core, struct entry *entry) {
     /* The definition met the time limit when it was stored, and must not fail now on a slower machine. */
     const struct gs_script_calls *calls = core->config.scripts;
     calls->set_clock(sandbox, NULL);
-    const int error = calls->compile_action(sandbox, source, lib, entry->action.definition.has_one_key_form,
-                                            &entry->action.script, NULL, &problem);
+    calls->compile_action(sandbox, source, lib, entry->action.definition.has_one_key_form, &entry->action.script, NULL,
+                          &problem);
     gs_buffer_close(&document);
     limit_time(calls, sandbox, core->config.busy_us);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     entry->defect = problem;
-    return 0;
 }
 
 int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs_action_definition *definition,
@@ -272,7 +247,7 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
     *line = error != 0 ? location.line : 0;
     calls->free(script);
     calls->close(sandbox);
-    return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : error;
+    return error;
 }
 
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {
@@ -281,17 +256,18 @@ uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name) {
         return 0;
     }
     const uint64_t start_us = core->config.busy_us();
-    return compile(core, entry) == 0 ? core->config.busy_us() - start_us : 0;
+    compile(core, entry);
+    return core->config.busy_us() - start_us;
 }
 
 int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,
                     struct gs_problem *problem) {
     struct entry *entry = find_current(core, name);
     if (entry == NULL) {
-        return report_absent(core, name, problem);
+        return report_absent(name, problem);
     }
-    if (entry->action.script == NULL && entry->defect.code == 0 && compile(core, entry) != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    if (entry->action.script == NULL && entry->defect.code == 0) {
+        compile(core, entry);
     }
     if (entry->action.script == NULL) {
         return gs_problem_set(problem, GS_ECHECK, entry->defect.field, "this version cannot run the action: %s",
@@ -346,7 +322,7 @@ void gs_actions_report(struct gs_core *core, bool all, gs_action_report_fn recei
     if (table == NULL) {
         return;
     }
-    (void)refresh(core);
+    refresh(core);
     for (struct gs_table_entry *link = NULL; all && (link = gs_table_next(&table->entries, link)) != NULL;) {
         mark_changed(table, (struct entry *)link);
     }

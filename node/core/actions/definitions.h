@@ -29,15 +29,15 @@ int gs_action_try_compiling(const struct gs_script_calls *calls, const struct gs
  * microseconds of processor time that it took. */
 uint64_t gs_actions_precompile(struct gs_core *core, struct gs_slice name);
 
-/* Finds an action. The result is borrowed until its definition changes.
- * Returns 0, GS_ENOTFOUND, GS_ENOMEM, or GS_ECHECK if this version cannot read or compile the definition. */
+/* Finds an action. The result is borrowed until its definition changes. Returns 0, GS_ENOTFOUND, or GS_ECHECK if this
+ * version cannot read or compile the definition. */
 int gs_actions_find(struct gs_core *core, struct gs_slice name, const struct gs_stored_action **ret_action,
                     struct gs_problem *problem);
 
 /* Returns an action's definition without compiling it, or NULL. It is borrowed until it changes. */
 const struct gs_action_definition *gs_actions_definition(struct gs_core *core, struct gs_slice name);
 
-/* Appends the body of GET /actions/{name}, as MessagePack. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
+/* Appends the body of GET /actions/{name}, as MessagePack. Returns 0 or GS_ENOTFOUND. */
 int gs_actions_document(struct gs_core *core, struct gs_slice name, struct gs_buffer *out, struct gs_problem *problem);
 
 /* Returns true if the error indicates a mistake in the function, and not in the call or the state of the cluster. */
@@ -47,8 +47,8 @@ bool gs_actions_is_failure(int error);
 void gs_actions_count(struct gs_core *core, struct gs_slice name, int error, const struct gs_problem *problem,
                       uint64_t steps);
 
-/* Call after each change of an aggregate. Returns 0 or GS_ENOMEM. */
-int gs_actions_follow(struct gs_core *core, const struct gs_cell *cell);
+/* Call after each change of an aggregate. */
+void gs_actions_follow(struct gs_core *core, const struct gs_cell *cell);
 
 /* Calls `receive` for each action whose definition or statistics have changed since it was last reported, or for `all`.
  * If `receive` fails, the next call continues with that action. */

@@ -145,17 +145,15 @@ static bool is_kept(const struct gs_op *op, const struct field *field) {
 }
 
 /* `stored` receives the bytes that the result may point to. Only a state that the function has read can be copied. */
-static int trace_field(struct gs_action_run *run, const struct gs_action_target *target, const struct gs_op *earlier,
-                       const struct gs_op *later, struct gs_buffer *stored, struct field *ret_field) {
+static void trace_field(struct gs_action_run *run, const struct gs_action_target *target, const struct gs_op *earlier,
+                        const struct gs_op *later, struct gs_buffer *stored, struct field *ret_field) {
     const struct gs_rules *rules = gs_rules_find(run->core, target->key.aggregate_type);
     const struct gs_aggregate *state = target->is_read ? target->state : nullptr;
     struct gs_path path = earlier->path;
     if (state != nullptr && path.depth == 0) {
         gs_aggregate_write_value(state, stored);
     } else if (state != nullptr) {
-        if (gs_schema_resolve_path(rules != nullptr ? &rules->schema : nullptr, state, run->arena, &path) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_schema_resolve_path(rules != nullptr ? &rules->schema : nullptr, state, run->arena, &path);
         (void)gs_aggregate_field(state, &path, stored);
     }
     struct field field = {.old = gs_contents_of(stored), .last = value_left(later, &earlier->path)};
@@ -169,7 +167,6 @@ static int trace_field(struct gs_action_run *run, const struct gs_action_target 
     }
     run->steps += ((stored->length + later->value.length) / BYTES_PER_STEP) + (run->op_count / COMPARISONS_PER_STEP);
     *ret_field = field;
-    return stored->failed;
 }
 
 static int describe(const struct gs_action_target *target, const struct gs_op *op, const char *fault,
@@ -233,15 +230,16 @@ static int check_replacement(struct gs_action_run *run, const struct gs_action_t
     }
     struct gs_buffer stored = {};
     struct field field = {};
-    int error = trace_field(run, target, earlier, later, &stored, &field);
-    const bool is_lost = error == 0 && !is_kept(earlier, &field);
-    if (error == 0 && clears_again && field.old.length > 0 && gs_value_kind(field.old) != GS_KIND_NIL) {
+    trace_field(run, target, earlier, later, &stored, &field);
+    int error = 0;
+    const bool is_lost = !is_kept(earlier, &field);
+    if (clears_again && field.old.length > 0 && gs_value_kind(field.old) != GS_KIND_NIL) {
         error = describe(target, later, "the call repeats the set to null of", GS_DUPLICATES_ADVICE, problem);
     } else if (is_lost && is_named && is_cap(earlier, later, &field)) {
         struct gs_problem warning;
         (void)describe(target, earlier, "a later set caps the change with \"once\" of", "reduce its amount instead",
                        &warning);
-        error = gs_action_run_warn(run, gs_characters_of(warning.detail));
+        gs_action_run_warn(run, gs_characters_of(warning.detail));
     } else if (is_lost && is_named) {
         error = describe(target, earlier, "this would discard the change with \"once\" of",
                          "make that change last, or leave the field out of it", problem);
@@ -294,12 +292,11 @@ int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target
         const void **copies = op->kind == GS_OP_SET ? run->outcome->copies : nullptr;
         const void *copy = copies != nullptr ? copies[i - (end - count)] : nullptr;
         int error = check_op(run, target, op, copy, problem);
-        error = error != 0 ? error
-                           : gs_arena_grow(run->arena, &target->watched, target->watched_count,
-                                           &target->watched_capacity, 4, sizeof *target->watched);
         if (error != 0) {
             return error;
         }
+        gs_arena_grow(run->arena, &target->watched, target->watched_count, &target->watched_capacity, 4,
+                      sizeof *target->watched);
         target->watched[target->watched_count++] =
             (struct gs_watched_op){i, end, copy, is_named || op->kind == GS_OP_INCREMENT_ONCE};
     }

@@ -14,7 +14,7 @@
 #define GS_DUPLICATES_ADVICE "test for duplicate ids, because the call still sees what it has removed"
 
 /* Checks the target's last `count` operations, which the running function has just added. With `is_named`, they have a
- * `once` name. Returns 0, GS_ECHECK or GS_ENOMEM. */
+ * `once` name. Returns 0 or GS_ECHECK. */
 int gs_discards_check(struct gs_action_run *run, struct gs_action_target *target, uint32_t count, bool is_named,
                       struct gs_problem *problem);
 

@@ -93,7 +93,7 @@ static void read_record(const struct gs_core *core, const struct gs_action_call 
         *draw = *slot;
     } else if (cell != NULL && cell->aggregate != NULL && cell->updated > cutoff) {
         struct gs_buffer state = {0};
-        (void)gs_aggregate_write_value(cell->aggregate, &state);
+        gs_aggregate_write_value(cell->aggregate, &state);
         copy_member(&state, "seed", draw->seed, sizeof draw->seed);
         copy_member(&state, "overgrown", draw->overgrown, sizeof draw->overgrown);
         gs_buffer_close(&state);
@@ -199,7 +199,8 @@ void gs_draws_hold(struct gs_core *core, struct gs_action_call *call) {
     struct gs_table_entry *earlier = NULL;
     if (draw->has_drawn && draw->order == 0) {
         draw->entry.key = call->player;
-        if (gs_table_insert_new(&core->calls->holding, &draw->entry, &earlier) == 0 && earlier == NULL) {
+        gs_table_insert_new(&core->calls->holding, &draw->entry, &earlier);
+        if (earlier == NULL) {
             draw->order = ++core->calls->hold_count;
         }
     }

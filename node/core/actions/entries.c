@@ -12,16 +12,15 @@
 
 enum { PAGE_BYTES_MAX = 256 * 1024, PAGE_BYTES_PER_STEP = 3 };
 
-/* An integer stands for its digits, as in a URL. Returns 0, GS_ENOMEM, or GS_EINVAL for any other kind of value. */
+/* An integer stands for its digits, as in a URL. Returns 0 or GS_EINVAL for any other kind of value. */
 static int read_text(struct gs_slice value, struct gs_arena *arena, struct gs_slice *ret_text) {
     struct gs_reader reader;
     if (gs_value_kind(value) == GS_KIND_INT) {
         struct gs_buffer digits = {0};
         gs_json_write(value, &digits);
-        *ret_text =
-            gs_slice_make(digits.failed == 0 ? gs_arena_copy(arena, digits.bytes, digits.length) : NULL, digits.length);
+        *ret_text = gs_slice_make(gs_arena_copy(arena, digits.bytes, digits.length), digits.length);
         gs_buffer_close(&digits);
-        return ret_text->bytes != NULL ? 0 : GS_ENOMEM;
+        return 0;
     }
     gs_reader_init(&reader, value.bytes, value.length);
     *ret_text = gs_read_str(&reader, SIZE_MAX);
@@ -40,16 +39,15 @@ static int read_members(struct gs_slice value, struct gs_arena *arena, struct gs
     } else {
         wanted->member_count = kind == GS_KIND_MAP ? gs_read_map(&reader, 0) : gs_read_array(&reader, GS_ENTRIES_MAX);
         struct gs_slice *members = gs_arena_alloc(arena, ((size_t)wanted->member_count + 1) * sizeof *members);
-        error = reader.error != 0 ? GS_ETOOBIG : members == NULL ? GS_ENOMEM : 0;
+        error = reader.error != 0 ? GS_ETOOBIG : 0;
         for (uint32_t i = 0; error == 0 && i < wanted->member_count; i++) {
             error = read_text(gs_skip_value(&reader), arena, &members[i]);
         }
         wanted->members = members;
     }
-    return error == 0 || error == GS_ENOMEM
-               ? error
-               : gs_problem_set(problem, GS_EINVAL, "members", "must be a list of %sstrings",
-                                error == GS_ETOOBIG ? "at most 1000 " : "");
+    return error == 0 ? 0
+                      : gs_problem_set(problem, GS_EINVAL, "members", "must be a list of %sstrings",
+                                       error == GS_ETOOBIG ? "at most 1000 " : "");
 }
 
 static int read_query(struct gs_slice map, struct gs_arena *arena, struct gs_entries_wanted *wanted,
@@ -78,9 +76,6 @@ static int read_query(struct gs_slice map, struct gs_arena *arena, struct gs_ent
         argument->integer = gs_read_int(&number);
         const int error =
             gs_entries_parameters[known].is_text ? read_text(value, arena, &argument->text) : number.error;
-        if (error == GS_ENOMEM) {
-            return error;
-        }
         argument->is_given = true;
         argument->is_valid = error == 0;
         members = known == GS_ENTRIES_MEMBERS ? value : members;
@@ -104,10 +99,11 @@ static int convert_page(struct gs_action_run *run, const struct gs_buffer *json,
                         struct gs_slice *ret_page, struct gs_problem *problem) {
     struct gs_buffer page = {0};
     int error = gs_json_parse_rounded((const char *)json->bytes, json->length, GS_VALUE_DEPTH_MAX + 4, &page, problem);
-    error = error != 0 || !adds_ms ? error : gs_action_add_entry_times(&page);
+    if (error == 0 && adds_ms) {
+        gs_action_add_entry_times(&page);
+    }
     if (error == 0) {
         *ret_page = gs_slice_make(gs_arena_copy(run->arena, page.bytes, page.length), page.length);
-        error = ret_page->bytes != NULL ? 0 : GS_ENOMEM;
     }
     run->steps += json->length / PAGE_BYTES_PER_STEP;
     gs_buffer_close(&page);

@@ -24,8 +24,8 @@ enum { ID_PREFIX_MAX = GS_ID_BYTES_MAX - GS_NEW_ID_DIGITS };
 
 /* An argument that a request would have been rejected for is a mistake in the function, and not one of its caller. */
 static int blame_function(const char *function, int error, struct gs_problem *problem) {
-    if (error == 0 || error == GS_ENOMEM) {
-        return error;
+    if (error == 0) {
+        return 0;
     }
     const struct gs_problem cause = *problem;
     return gs_problem_set(problem, GS_ECHECK, "", "%s: %s%s%s", function, cause.field,
@@ -70,9 +70,6 @@ static int read_state(void *context, const struct gs_script_target *name, const 
     }
     if (target->state != NULL && target->source == NULL) {
         target->source = gs_action_view(target->state, find_schema(run, name->type), run->arena, &run->steps);
-        if (target->source == NULL) {
-            return GS_ENOMEM;
-        }
     }
     *ret_state = target->source;
     return 0;
@@ -137,14 +134,16 @@ static int add_change(struct gs_action_run *run, const struct gs_script_target *
         return gs_action_name_check_repeat(target, named, problem);
     }
     target->is_deleted = false;
-    for (uint32_t i = 0; i < count && error == 0; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         if (ops[i].kind == GS_OP_SET) {
-            error = gs_action_shape_value(find_schema(run, name->type), &ops[i].path, run->arena, &ops[i].value);
+            gs_action_shape_value(find_schema(run, name->type), &ops[i].path, run->arena, &ops[i].value);
         }
     }
-    error = error != 0 ? error : gs_action_run_add_ops(run, target, ops, count, problem);
+    error = gs_action_run_add_ops(run, target, ops, count, problem);
     error = error != 0 ? error : gs_discards_check(run, target, count, once != NULL, problem);
-    error = error != 0 || once == NULL ? error : gs_action_name_add(run, target, named, count);
+    if (error == 0 && once != NULL) {
+        gs_action_name_add(run, target, named, count);
+    }
     return error != 0 ? error : gs_action_names_check(run, problem);
 }
 
@@ -188,9 +187,6 @@ static int choose_id(struct gs_action_run *run, const struct gs_slice *prefix, s
                               ID_PREFIX_MAX);
     }
     char *id = gs_arena_alloc(run->arena, length + GS_NEW_ID_DIGITS);
-    if (id == NULL) {
-        return GS_ENOMEM;
-    }
     memset(id, ':', length);
     memset(id + length, '0', GS_NEW_ID_DIGITS);
     if (start.length > 0) {
@@ -217,8 +213,9 @@ static int create_state(void *context, struct gs_slice type, struct gs_slice sta
     struct gs_action_target *target = NULL;
     int error = choose_id(run, prefix, &name, problem);
     error = error != 0 ? error : gs_action_run_find(run, &name, &target, problem);
-    error =
-        error != 0 ? error : gs_action_shape_value(find_schema(run, type), &(struct gs_path){0}, run->arena, &state);
+    if (error == 0) {
+        gs_action_shape_value(find_schema(run, type), &(struct gs_path){0}, run->arena, &state);
+    }
     error = error != 0 ? error : gs_action_run_add_change(run, target, GS_WRITE_PUT, problem);
     if (error == 0) {
         target->change->document = state;

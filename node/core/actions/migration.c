@@ -39,6 +39,6 @@ int gs_migration_record(struct gs_action_run *run, struct gs_problem *problem) {
     if (error != 0 || target->is_deleted) {
         return error;
     }
-    error = gs_aggregate_make_name_op(target->state, call->migration.name, run->arena, &op);
-    return error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
+    gs_aggregate_make_name_op(target->state, call->migration.name, run->arena, &op);
+    return gs_action_run_add_ops(run, target, &op, 1, problem);
 }

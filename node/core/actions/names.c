@@ -37,18 +37,15 @@ int gs_action_name_check_repeat(const struct gs_action_target *target, struct gs
     return 0;
 }
 
-int gs_action_name_add(struct gs_action_run *run, struct gs_action_target *target, struct gs_action_name named,
-                       uint32_t op_count) {
-    if (gs_arena_grow(run->arena, &target->names, target->name_count, &target->name_capacity, 2, sizeof named) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_action_name_add(struct gs_action_run *run, struct gs_action_target *target, struct gs_action_name named,
+                        uint32_t op_count) {
+    gs_arena_grow(run->arena, &target->names, target->name_count, &target->name_capacity, 2, sizeof named);
     target->names[target->name_count++] = named;
     target->named_op_count += op_count;
     const struct gs_home_type *homes = gs_home_type_find(run->core, target->key.aggregate_type);
     if (run->homeless == NULL && (homes == NULL || !homes->wanted)) {
         run->homeless = target;
     }
-    return 0;
 }
 
 int gs_action_names_check(const struct gs_action_run *run, struct gs_problem *problem) {
@@ -73,8 +70,8 @@ int gs_action_names_finish(struct gs_action_run *run, struct gs_problem *problem
         for (uint32_t i = 1; i < target->name_count && error == 0; i++) {
             const struct gs_aggregate *state = target->cell != NULL ? target->cell->aggregate : run->core->cells.empty;
             struct gs_op op;
-            error = gs_aggregate_make_name_op(state, target->names[i].name, run->arena, &op);
-            error = error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
+            gs_aggregate_make_name_op(state, target->names[i].name, run->arena, &op);
+            error = gs_action_run_add_ops(run, target, &op, 1, problem);
         }
     }
     return error;

@@ -21,9 +21,9 @@ int gs_action_name_find(struct gs_action_run *run, struct gs_action_target *targ
 int gs_action_name_check_repeat(const struct gs_action_target *target, struct gs_action_name named,
                                 struct gs_problem *problem);
 /* Uses an unused name for the last `op_count` operations of the target. The slices must live as long as the run's
- * arena. Returns 0 or GS_ENOMEM. */
-int gs_action_name_add(struct gs_action_run *run, struct gs_action_target *target, struct gs_action_name named,
-                       uint32_t op_count);
+ * arena. */
+void gs_action_name_add(struct gs_action_run *run, struct gs_action_target *target, struct gs_action_name named,
+                        uint32_t op_count);
 /* Returns GS_ECHECK if the run combines a name on an aggregate without a home with any other change. */
 int gs_action_names_check(const struct gs_action_run *run, struct gs_problem *problem);
 /* Adds the names to the changes of a complete run. */

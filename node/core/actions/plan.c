@@ -32,9 +32,7 @@ struct plan {
 };
 
 static void *keep(struct plan *plan, const void *bytes, size_t length) {
-    void *copy = gs_arena_copy(&plan->command->arena, bytes, length);
-    plan->error = copy != NULL ? plan->error : GS_ENOMEM;
-    return copy;
+    return gs_arena_copy(&plan->command->arena, bytes, length);
 }
 
 static void write_text(struct gs_buffer *out, struct gs_slice text) {
@@ -54,11 +52,7 @@ static void add_op(struct plan *plan, const char *member, struct gs_slice name) 
                              .path = {.depth = name.length > 0 ? 2 : 1, .names = keep(plan, names, sizeof names)},
                              .value =
                                  gs_slice_make(keep(plan, plan->value.bytes, plan->value.length), plan->value.length)};
-    if (plan->value.failed != 0 ||
-        gs_arena_grow(&plan->command->arena, &plan->ops, plan->op_count, &plan->op_capacity, 4, sizeof op) != 0) {
-        plan->error = GS_ENOMEM;
-        return;
-    }
+    gs_arena_grow(&plan->command->arena, &plan->ops, plan->op_count, &plan->op_capacity, 4, sizeof op);
     plan->ops[plan->op_count++] = op;
     plan->op_bytes += OP_BYTES + name.length + plan->value.length;
     plan->value.length = 0;
@@ -74,17 +68,13 @@ static void add_change(struct plan *plan, const char *type, struct gs_slice id, 
         const bool deploys = plan->manifest.length > 0;
         plan->changes = gs_arena_alloc(arena, GS_EVENT_AGGREGATES_MAX * sizeof *plan->changes);
         plan->event_bytes = 0;
-        if (plan->changes == NULL || gs_arena_grow(arena, &result->writes, result->write_count, &result->write_capacity,
-                                                   1, sizeof *result->writes) != 0) {
-            plan->error = GS_ENOMEM;
-        } else {
-            result->writes[result->write_count++] =
-                (struct gs_write){.event_type = gs_characters_of(deploys ? "gs.revision" : GS_ACTION_TYPE),
-                                  .actor = plan->request->author,
-                                  .internal = true,
-                                  .undivided = true,
-                                  .changes = plan->changes};
-        }
+        gs_arena_grow(arena, &result->writes, result->write_count, &result->write_capacity, 1, sizeof *result->writes);
+        result->writes[result->write_count++] =
+            (struct gs_write){.event_type = gs_characters_of(deploys ? "gs.revision" : GS_ACTION_TYPE),
+                              .actor = plan->request->author,
+                              .internal = true,
+                              .undivided = true,
+                              .changes = plan->changes};
     }
     const struct gs_write_change change = {.aggregate_type = gs_characters_of(type),
                                            .aggregate_id = gs_slice_make(keep(plan, id.bytes, id.length), id.length),
@@ -93,7 +83,7 @@ static void add_change(struct plan *plan, const char *type, struct gs_slice id, 
                                            .op_count = plan->op_count,
                                            .prefix = "",
                                            .precondition = precondition};
-    if (plan->error == 0 && plan->changes != NULL) {
+    if (plan->changes != NULL) {
         plan->changes[result->writes[result->write_count - 1].change_count++] = change;
     }
     plan->event_bytes += plan->op_bytes;
@@ -115,7 +105,7 @@ static bool prunes(const struct plan *plan) {
 static void change_entries(struct plan *plan, const char *kind, struct gs_slice removed) {
     const bool are_tables = strcmp(kind, "tables") == 0;
     struct gs_backend_head head;
-    plan->error = gs_backend_read_head(plan->core, kind, &head) != 0 ? GS_ENOMEM : plan->error;
+    gs_backend_read_head(plan->core, kind, &head);
     for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
         const bool is_void = strcmp(kind, "schemas") != 0 && !gs_backend_is_in_force(&head, each.value);
         if (plan->manifest.length > 0 && (prunes(plan) || is_void)) {
@@ -162,7 +152,6 @@ static void write_names(struct plan *plan) {
     }
     write_text(&plan->value, member);
     gs_buffer_append(&plan->value, names.bytes, names.length);
-    plan->error = (names.failed | links.failed) != 0 ? GS_ENOMEM : plan->error;
     gs_buffer_close(&names);
     gs_buffer_close(&links);
 }
@@ -173,7 +162,7 @@ static void record_deployment(struct plan *plan) {
     struct gs_backend_head head;
     uint64_t key_ms = plan->core->now_ms;
     uint32_t random = 0;
-    plan->error = gs_backend_read_head(plan->core, "history", &head) != 0 ? GS_ENOMEM : plan->error;
+    gs_backend_read_head(plan->core, "history", &head);
     struct gs_slice previous = head.key;
     for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
         const uint64_t next_ms = gs_backend_key_ms(each.name) + 1;
@@ -220,7 +209,6 @@ static void change_schema(struct plan *plan, const struct gs_schema_plan *schema
             gs_write_array(&plan->value, 0);
         }
         add_op(plan, "index", (struct gs_slice){0});
-        plan->error = index.failed != 0 ? index.failed : plan->error;
         gs_buffer_close(&index);
         gs_buffer_append(&plan->value, schema->links.bytes, schema->links.length);
         add_op(plan, GS_SCHEMA_LINKS, (struct gs_slice){0});

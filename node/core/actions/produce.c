@@ -15,11 +15,10 @@
 enum { RECORDED_VALUES_MAX = 16384 /* in the event's data, which the core has to validate and hash */ };
 
 /* Copies the buffer's contents to the arena, and closes the buffer. */
-static int move_to_arena(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
-    const void *copy = buffer->failed == 0 ? gs_arena_copy(arena, buffer->bytes, buffer->length) : NULL;
-    *ret_bytes = gs_slice_make(copy, copy != NULL ? buffer->length : 0);
+static void move_to_arena(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
+    const void *copy = gs_arena_copy(arena, buffer->bytes, buffer->length);
+    *ret_bytes = gs_slice_make(copy, buffer->length);
     gs_buffer_close(buffer);
-    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
 static void write_key(struct gs_buffer *out, const char *key) {
@@ -67,9 +66,7 @@ static int record_call(const struct gs_action_run *run, struct gs_slice args, st
         write_key(&map, "revision");
         gs_write_str(&map, call->revision.bytes, call->revision.length);
     }
-    if (move_to_arena(&map, run->arena, &call->write.detached) != 0) {
-        return GS_ENOMEM;
-    }
+    move_to_arena(&map, run->arena, &call->write.detached);
     struct gs_reader reader;
     gs_reader_init(&reader, call->write.detached.bytes, call->write.detached.length);
     reader.nodes_left = RECORDED_VALUES_MAX;
@@ -90,7 +87,7 @@ static int load_changed(struct gs_action_run *run) {
     return outcome;
 }
 
-/* Returns the location of a change's operations in the event, for errors, or NULL when out of memory. */
+/* Returns the location of a change's operations in the event, for errors. */
 static const char *locate_ops(uint32_t index, struct gs_arena *arena) {
     char prefix[sizeof "/changes/4294967295/ops"];
     static const char *const first[] = {"/changes/0/ops", "/changes/1/ops", "/changes/2/ops", "/changes/3/ops"};
@@ -115,9 +112,6 @@ int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, str
     }
     struct gs_write_change *changes = gs_arena_alloc(run->arena, run->change_count * sizeof *changes);
     result->changes = gs_arena_alloc(run->arena, run->change_count * sizeof *result->changes);
-    if (changes == NULL || result->changes == NULL) {
-        return GS_ENOMEM;
-    }
     uint32_t count = 0;
     for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         if (target->change == NULL) {
@@ -126,19 +120,17 @@ int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, str
         result->changes[count] = (struct gs_change_result){0};
         changes[count] = *target->change;
         changes[count].prefix = locate_ops(count, run->arena);
-        if (changes[count++].prefix == NULL) {
-            return GS_ENOMEM;
-        }
+        count++;
     }
     run->call->write.changes = changes;
     run->call->write.change_count = count;
     return 0;
 }
 
-static int render_changes(const struct gs_action_run *run, const struct gs_event *event) {
+static void render_changes(const struct gs_action_run *run, const struct gs_event *event) {
     struct gs_buffer json = {0};
     gs_render_event_changes(gs_merged_list(run->core), event, &json);
-    return move_to_arena(&json, run->arena, &run->call->changes_json);
+    move_to_arena(&json, run->arena, &run->call->changes_json);
 }
 
 int gs_action_preview_write(const struct gs_action_run *run, struct gs_write_result *result) {
@@ -147,16 +139,15 @@ int gs_action_preview_write(const struct gs_action_run *run, struct gs_write_res
     if (write->change_count == 0) {
         return 0;
     }
-    if (gs_write_try(run->core, run->command, 0, 1, run->arena, &trial) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_write_try(run->core, run->command, 0, 1, run->arena, &trial);
     if (trial.result.error != 0) {
         *result = trial.result;
         return result->error;
     }
     for (uint32_t i = 0; i < write->change_count; i++) {
         if (write->changes[i].kind == GS_WRITE_OPS || trial.events->changes[i].delta.count > 0) {
-            return render_changes(run, trial.events);
+            render_changes(run, trial.events);
+            return 0;
         }
     }
     return 0;

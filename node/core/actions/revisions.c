@@ -5,6 +5,7 @@
 #include "node/core/actions/definitions.h"
 #include "node/core/log/group.h"
 #include "node/core/replica.h"
+#include "node/core/rules/rules.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/model/actor.h"
 
@@ -24,15 +25,14 @@ static void write_record(const struct gs_core *core, struct gs_slice record, str
         gs_items_set(&copy, gs_characters_of("author"), gs_contents_of(&erased));
     }
     gs_buffer_append(out, copy.bytes, copy.length);
-    out->failed = out->failed != 0 ? out->failed : copy.failed;
     gs_buffer_close(&copy);
     gs_buffer_close(&erased);
 }
 
 /* Writes the member `member` of the head, without the entries that are void. */
-static int write_entries(const struct gs_core *core, const char *member, struct gs_buffer *out) {
+static void write_entries(const struct gs_core *core, const char *member, struct gs_buffer *out) {
     struct gs_backend_head head;
-    const int error = gs_backend_read_head(core, member, &head);
+    gs_backend_read_head(core, member, &head);
     const bool is_history = strcmp(member, "history") == 0;
     uint32_t count = 0;
     for (struct gs_items each = gs_items_of(gs_contents_of(&head.entries)); gs_items_next(&each);) {
@@ -51,30 +51,60 @@ static int write_entries(const struct gs_core *core, const char *member, struct 
         }
     }
     gs_backend_head_close(&head);
-    return error;
 }
 
-static int write_history(const struct gs_core *core, struct gs_buffer *out) {
-    gs_write_map(out, 3);
-    const int error = write_entries(core, "history", out);
-    return error != 0 ? error : write_entries(core, "tables", out);
+/* Writes a hash that changes with each definition in force. Parts and the history do not affect it. */
+static void write_hash(const struct gs_core *core, struct gs_buffer *out) {
+    struct gs_buffer all = {};
+    struct gs_order_place place;
+    char hash[GS_PART_NAME_SIZE];
+    for (int i = 0; i < 2; i++) {
+        const char *type = i == 0 ? GS_ACTION_TYPE : GS_SCHEMA_TYPE;
+        const struct gs_slice prefix = gs_characters_of(i == 0 ? GS_ACTION_TYPE "/" : GS_SCHEMA_TYPE "/");
+        for (const struct gs_cell *cell = (const struct gs_cell *)gs_order_after(&core->cells.listed, prefix, &place);
+             cell != nullptr && gs_slice_is(gs_cell_type(cell), type);
+             cell = (const struct gs_cell *)gs_order_next(&core->cells.listed, &place)) {
+            const struct gs_slice id = gs_cell_id(cell);
+            if (id.length < 3 || memcmp(id.bytes, "gs.", 3) != 0) {
+                gs_write_str(&all, id.bytes, id.length);
+                gs_write_uint(&all, cell->updated);
+            }
+        }
+    }
+    write_entries(core, "actions", &all);
+    write_entries(core, "tables", &all);
+    gs_part_name(gs_contents_of(&all), hash);
+    gs_write_str(out, "hash", strlen("hash"));
+    gs_write_str(out, hash, strlen(hash));
+    gs_buffer_close(&all);
+}
+
+static void write_history(const struct gs_core *core, struct gs_buffer *out) {
+    gs_write_map(out, 4);
+    write_entries(core, "history", out);
+    write_entries(core, "tables", out);
+    write_hash(core, out);
 }
 
 static int read_value(struct gs_core *core, struct gs_command *command) {
     const struct gs_backend_request *request = &command->request.backend;
     struct gs_buffer value = {0};
-    int error = request->query == GS_BACKEND_ACTION
-                    ? gs_actions_document(core, request->name, &value, &command->problem)
-                : request->query == GS_BACKEND_PART ? gs_backend_read_part(core, request->name, &value)
-                                                    : write_history(core, &value);
-    const void *copy = value.failed == 0 ? gs_arena_copy(&command->arena, value.bytes, value.length) : NULL;
-    command->result.backend.value = gs_slice_make(copy, copy != NULL ? value.length : 0);
+    int error = 0;
+    if (request->query == GS_BACKEND_ACTION) {
+        error = gs_actions_document(core, request->name, &value, &command->problem);
+    } else if (request->query == GS_BACKEND_PART) {
+        error = gs_backend_read_part(core, request->name, &value);
+    } else {
+        write_history(core, &value);
+    }
+    const void *copy = gs_arena_copy(&command->arena, value.bytes, value.length);
+    command->result.backend.value = gs_slice_make(copy, value.length);
     gs_buffer_close(&value);
     if (error == GS_ENOTFOUND && request->query == GS_BACKEND_PART) {
         (void)gs_problem_set(&command->problem, error, NULL, "there is no part %.*s", (int)request->name.length,
                              (const char *)request->name.bytes);
     }
-    return error != 0 || copy != NULL ? error : GS_ENOMEM;
+    return error;
 }
 
 static uint64_t last_group(const struct gs_core *core, struct gs_slice id) {
@@ -82,11 +112,11 @@ static uint64_t last_group(const struct gs_core *core, struct gs_slice id) {
     return cell != NULL ? cell->last_group : 0;
 }
 
-int gs_revisions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_revisions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_BACKEND);
     const struct gs_backend_request *request = &command->request.backend;
     const uint64_t head = last_group(core, gs_characters_of(GS_BACKEND_HEAD));
     const uint64_t own = last_group(core, request->name);
     command->error = request->query == GS_BACKEND_PLAN ? gs_revisions_plan(core, command) : read_value(core, command);
-    return gs_group_answer(core, command, head > own ? head : own, update);
+    gs_group_answer(core, command, head > own ? head : own, update);
 }

@@ -60,9 +60,6 @@ int gs_action_run_find(struct gs_action_run *run, const struct gs_script_target 
         run->steps += TARGET_STEPS;
         *link = gs_arena_copy(run->arena, &target, sizeof target);
     }
-    if (*link == NULL) {
-        return GS_ENOMEM;
-    }
     *ret_target = *link;
     return 0;
 }
@@ -74,11 +71,10 @@ int gs_action_run_load(struct gs_action_run *run, struct gs_action_target *targe
     }
     if (cell != NULL && cell->aggregate == NULL) {
         run->missing = target;
-        return gs_cold_ask(run->core, cell) != 0 ? GS_ENOMEM : GS_ACTION_NEEDS_LOAD;
+        gs_cold_ask(run->core, cell);
+        return GS_ACTION_NEEDS_LOAD;
     }
-    if (gs_expiry_check(run->core, cell) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_expiry_check(run->core, cell);
     if (cell != NULL && cell->last_group > run->command->progress.write.group) {
         run->command->progress.write.group = cell->last_group;
     }
@@ -108,7 +104,7 @@ int gs_action_run_add_change(struct gs_action_run *run, struct gs_action_target 
     }
     run->change_count++;
     target->change = gs_arena_copy(run->arena, &change, sizeof change);
-    return target->change != NULL ? 0 : GS_ENOMEM;
+    return 0;
 }
 
 /* Expresses a creation or a deletion as operations, so that more operations can follow. */
@@ -143,9 +139,6 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
     if (change->op_count + count > target->op_capacity) {
         target->op_capacity = 2 * change->op_count + count;
         struct gs_op *grown = gs_arena_alloc(run->arena, target->op_capacity * sizeof *grown);
-        if (grown == NULL) {
-            return GS_ENOMEM;
-        }
         if (change->op_count > 0) {
             memcpy(grown, change->ops, change->op_count * sizeof *grown);
         }
@@ -157,28 +150,24 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
     return 0;
 }
 
-static int add_warnings(const struct gs_action_run *run, struct gs_slice text, size_t capacity) {
+static void add_warnings(const struct gs_action_run *run, struct gs_slice text, size_t capacity) {
     char *lines = (char *)run->call->warning;
     if (lines == NULL && text.length > 0) {
         lines = gs_arena_alloc(&run->command->arena, WARNINGS_SIZE);
-        if (lines == NULL) {
-            return GS_ENOMEM;
-        }
         lines[0] = '\0';
         run->call->warning = lines;
     }
     while (text.length > 0) {
         gs_lines_add(lines, capacity, gs_lines_take(&text));
     }
-    return 0;
 }
 
-int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text) {
-    return add_warnings(run, text, WARNINGS_SIZE - GS_SCRIPT_OUTPUT_MAX);
+void gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text) {
+    add_warnings(run, text, WARNINGS_SIZE - GS_SCRIPT_OUTPUT_MAX);
 }
 
-int gs_action_run_warn_for_sandbox(const struct gs_action_run *run, struct gs_slice text) {
-    return add_warnings(run, text, WARNINGS_SIZE);
+void gs_action_run_warn_for_sandbox(const struct gs_action_run *run, struct gs_slice text) {
+    add_warnings(run, text, WARNINGS_SIZE);
 }
 
 void gs_action_run_drop_changes(struct gs_action_run *run) {

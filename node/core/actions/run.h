@@ -77,10 +77,10 @@ int gs_action_run_add_ops(struct gs_action_run *run, struct gs_action_target *ta
 /* Gives the aggregate, which must have no change yet, an empty change of this kind. */
 int gs_action_run_add_change(struct gs_action_run *run, struct gs_action_target *target, enum gs_write_kind kind,
                              struct gs_problem *problem);
-/* Both add the lines of `text` to the call's warnings, unless it has them, and return 0 or GS_ENOMEM. The sandbox's
- * warnings have space of their own, so that the host's cannot displace them. */
-int gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text);
-int gs_action_run_warn_for_sandbox(const struct gs_action_run *run, struct gs_slice text);
+/* Both add the lines of `text` to the call's warnings, unless it has them. The sandbox's warnings have space of their
+ * own, so that the host's cannot displace them. */
+void gs_action_run_warn(const struct gs_action_run *run, struct gs_slice text);
+void gs_action_run_warn_for_sandbox(const struct gs_action_run *run, struct gs_slice text);
 void gs_action_run_drop_changes(struct gs_action_run *run);
 /* Marks the aggregates that a complete run has only read as recently used, and allows their eviction. */
 void gs_action_run_release(const struct gs_action_run *run);

@@ -40,10 +40,6 @@ static uint64_t next_by_digits(uint64_t number, uint32_t count) {
 static void write_as_map(struct shaping *shaping, struct gs_reader *reader, uint32_t depth) {
     const uint32_t count = gs_read_array(reader, UINT32_MAX);
     struct gs_slice *elements = gs_arena_alloc(shaping->arena, ((size_t)count + 1) * sizeof *elements);
-    if (elements == NULL) {
-        shaping->out.failed = GS_ENOMEM;
-        return;
-    }
     for (uint32_t i = 1; i <= count; i++) {
         elements[i] = gs_skip_value(reader);
     }
@@ -81,11 +77,11 @@ static void shape(struct shaping *shaping, struct gs_slice value, uint32_t depth
     }
 }
 
-int gs_action_shape_value(const struct gs_schema *schema, const struct gs_path *path, struct gs_arena *arena,
-                          struct gs_slice *value) {
+void gs_action_shape_value(const struct gs_schema *schema, const struct gs_path *path, struct gs_arena *arena,
+                           struct gs_slice *value) {
     const enum gs_kind kind = gs_value_kind(*value);
     if (schema == NULL || (kind != GS_KIND_ARRAY && kind != GS_KIND_MAP) || path->depth > GS_PATH_DEPTH_MAX) {
-        return 0;
+        return;
     }
     struct shaping shaping = {.schema = schema, .arena = arena};
     for (uint32_t i = 0; i < path->depth; i++) {
@@ -96,12 +92,9 @@ int gs_action_shape_value(const struct gs_schema *schema, const struct gs_path *
         shaping.depth_max = depth > shaping.depth_max ? depth : shaping.depth_max;
     }
     shape(&shaping, *value, path->depth);
-    int error = shaping.out.failed;
-    if (error == 0 && shaping.has_changed) {
+    if (shaping.has_changed) {
         const void *copy = gs_arena_copy(arena, shaping.out.bytes, shaping.out.length);
-        *value = copy != NULL ? gs_slice_make(copy, shaping.out.length) : *value;
-        error = copy != NULL ? 0 : GS_ENOMEM;
+        *value = gs_slice_make(copy, shaping.out.length);
     }
     gs_buffer_close(&shaping.out);
-    return error;
 }

@@ -6,8 +6,8 @@
 #include <globalstate/schema.h>
 
 /* Replaces `*value`, which the function stores at `path`, with a copy in `arena` if a table in it has the wrong kind.
- * `schema` may be NULL. Returns 0 or GS_ENOMEM. */
-int gs_action_shape_value(const struct gs_schema *schema, const struct gs_path *path, struct gs_arena *arena,
-                          struct gs_slice *value);
+ * `schema` may be NULL. */
+void gs_action_shape_value(const struct gs_schema *schema, const struct gs_path *path, struct gs_arena *arena,
+                           struct gs_slice *value);
 
 #endif

@@ -36,7 +36,6 @@ struct sweep {
     struct gs_op ops[DROPPED_MAX + 1];
     struct gs_slice paths[DROPPED_MAX][2];
     uint32_t op_count;
-    int error;
 };
 
 static void mark_part(struct sweep *sweep, struct gs_slice name) {
@@ -44,7 +43,7 @@ static void mark_part(struct sweep *sweep, struct gs_slice name) {
     if (cell != NULL && gs_table_find(&sweep->used, gs_cell_id(cell)) == NULL) {
         const struct gs_table_entry fresh = {.key = gs_cell_id(cell)};
         struct gs_table_entry *entry = gs_arena_copy(&sweep->arena, &fresh, sizeof fresh);
-        sweep->error = entry == NULL || gs_table_insert(&sweep->used, entry) != 0 ? GS_ENOMEM : sweep->error;
+        gs_table_insert(&sweep->used, entry);
         sweep->used_bytes += gs_aggregate_bytes(cell->aggregate);
     }
 }
@@ -56,7 +55,7 @@ static void mark_manifest(struct sweep *sweep, struct gs_slice name) {
         return;
     }
     mark_part(sweep, name);
-    sweep->error = gs_backend_read_part(sweep->core, name, &manifest) == GS_ENOMEM ? GS_ENOMEM : sweep->error;
+    (void)gs_backend_read_part(sweep->core, name, &manifest);
     for (struct gs_items each = gs_items_of(gs_map_get(gs_contents_of(&manifest), "parts")); gs_items_next(&each);) {
         mark_part(sweep, gs_item_text(each.value));
     }
@@ -68,8 +67,7 @@ static void mark_history(struct sweep *sweep, const struct gs_backend_head *head
     struct gs_items each = gs_items_of(gs_contents_of(&head->entries));
     struct gs_items *records = gs_arena_alloc(&sweep->arena, ((size_t)each.left + 1) * sizeof *records);
     uint32_t count = 0;
-    sweep->error = records != NULL ? sweep->error : GS_ENOMEM;
-    while (records != NULL && gs_items_next(&each)) {
+    while (gs_items_next(&each)) {
         records[count++] = each;
     }
     for (uint32_t age = 0; age < count; age++) {
@@ -107,7 +105,7 @@ static int write_mark(struct sweep *sweep) {
                                            .ops = sweep->ops,
                                            .op_count = sweep->op_count,
                                            .prefix = ""};
-    const int error = time.failed != 0 ? time.failed : write_changes(sweep->core, &change, 1);
+    const int error = write_changes(sweep->core, &change, 1);
     gs_buffer_close(&time);
     return error;
 }
@@ -119,7 +117,9 @@ static int read_mark(const struct gs_core *core, uint64_t *ret_ms) {
     struct gs_backend_head head = {0};
     int64_t ms = 0;
     int error = gs_stable_vector(core, &stable);
-    error = error != 0 ? error : gs_backend_read_head(core, "sweptAt", &head);
+    if (error == 0) {
+        gs_backend_read_head(core, "sweptAt", &head);
+    }
     if (error == 0 && cell != NULL && !gs_stable_includes(&stable, gs_aggregate_context(cell->aggregate))) {
         error = GS_EBUSY;
     }
@@ -138,7 +138,7 @@ static int delete_unused(struct sweep *sweep) {
     uint64_t swept_ms = 0;
     uint32_t count = 0;
     bool needs_mark = false;
-    const int error = changes != NULL ? read_mark(core, &swept_ms) : GS_ENOMEM;
+    const int error = read_mark(core, &swept_ms);
     core->backend->may_have_garbage = false;
     for (const struct gs_table_entry *entry = gs_order_after(&core->cells.listed, gs_characters_of(prefix), &place);
          entry != NULL && entry->key.length > strlen(prefix) && memcmp(entry->key.bytes, prefix, strlen(prefix)) == 0;
@@ -166,7 +166,8 @@ static int delete_unused(struct sweep *sweep) {
 /* Deletes one schema, unless a later PUT has replaced it. That changes the head again. */
 static int prune_schema(struct gs_core *core) {
     struct gs_backend_head head;
-    int error = gs_backend_read_head(core, "schemas", &head);
+    gs_backend_read_head(core, "schemas", &head);
+    int error = 0;
     struct gs_items each = gs_items_of(gs_contents_of(&head.entries));
     bool is_void = false;
     while (!is_void && gs_items_next(&each)) {
@@ -209,9 +210,9 @@ int gs_revisions_tick(struct gs_core *core, struct gs_update *update) {
     backend->swept_ms = core->now_ms;
     struct sweep sweep = {.core = core};
     struct gs_backend_head head;
-    sweep.error = gs_backend_read_head(core, "history", &head);
+    gs_backend_read_head(core, "history", &head);
     mark_history(&sweep, &head);
-    const int error = sweep.error != 0 ? sweep.error : sweep.op_count > 0 ? write_mark(&sweep) : delete_unused(&sweep);
+    const int error = sweep.op_count > 0 ? write_mark(&sweep) : delete_unused(&sweep);
     gs_backend_head_close(&head);
     gs_table_close(&sweep.used);
     gs_arena_close(&sweep.arena);

@@ -10,17 +10,13 @@
 /* An earlier time is a delay, or a time in seconds, and would delete the aggregate at once. */
 #define EXPIRY_MS_MIN 100000000000.0 /* March 1973 */
 
-static int append_with_member(struct gs_slice map, const char *name, struct gs_buffer *value, struct gs_buffer *out) {
+static void append_with_member(struct gs_slice map, const char *name, struct gs_buffer *value, struct gs_buffer *out) {
     struct gs_buffer copy = {0};
     gs_buffer_append(&copy, map.bytes, map.length);
-    if (copy.failed == 0 && value->failed == 0) {
-        gs_items_set(&copy, gs_characters_of(name), gs_contents_of(value));
-        gs_buffer_append(out, copy.bytes, copy.length);
-    }
-    const int error = (copy.failed | value->failed | out->failed) != 0 ? GS_ENOMEM : 0;
+    gs_items_set(&copy, gs_characters_of(name), gs_contents_of(value));
+    gs_buffer_append(out, copy.bytes, copy.length);
     gs_buffer_close(&copy);
     gs_buffer_close(value);
-    return error;
 }
 
 static bool has_number_as_time(struct gs_slice op) {
@@ -42,7 +38,8 @@ static int append_expiry(struct gs_slice op, struct gs_buffer *out, struct gs_pr
     char digits[sizeof "18446744073709551615"];
     struct gs_buffer text = {0};
     gs_write_str(&text, digits, (size_t)snprintf(digits, sizeof digits, "%" PRIu64, (uint64_t)ms));
-    return append_with_member(op, "at", &text, out);
+    append_with_member(op, "at", &text, out);
+    return 0;
 }
 
 static int convert_expiries(struct gs_slice *array, struct gs_arena *arena, struct gs_problem *problem) {
@@ -58,8 +55,7 @@ static int convert_expiries(struct gs_slice *array, struct gs_arena *arena, stru
         }
     }
     if (error == 0) {
-        *array = gs_slice_make(out.failed == 0 ? gs_arena_copy(arena, out.bytes, out.length) : NULL, out.length);
-        error = array->bytes != NULL ? 0 : GS_ENOMEM;
+        *array = gs_slice_make(gs_arena_copy(arena, out.bytes, out.length), out.length);
     }
     gs_buffer_close(&out);
     return error;
@@ -77,13 +73,12 @@ int gs_action_parse_ops(struct gs_slice array, struct gs_arena *arena, struct gs
     return error != 0 ? error : gs_ops_parse(array, "/ops", arena, ret_ops, ret_count, problem);
 }
 
-int gs_action_add_entry_times(struct gs_buffer *page) {
+void gs_action_add_entry_times(struct gs_buffer *page) {
     struct gs_items each = gs_items_of(gs_map_get(gs_contents_of(page), "entries"));
     struct gs_buffer entries = {0};
-    int error = 0;
     uint64_t ms = 0;
     gs_write_array(&entries, each.left);
-    while (error == 0 && gs_items_next(&each)) {
+    while (gs_items_next(&each)) {
         const struct gs_slice time = gs_map_text(each.value, "time");
         struct gs_buffer number = {0};
         if (time.length == 0 || gs_time_parse(time, &ms) != 0) { /* either all entries have a time, or none */
@@ -91,12 +86,10 @@ int gs_action_add_entry_times(struct gs_buffer *page) {
             break;
         }
         gs_write_uint(&number, ms);
-        error = append_with_member(each.value, "timeMs", &number, &entries);
+        append_with_member(each.value, "timeMs", &number, &entries);
     }
-    if (error == 0 && ms != 0) {
+    if (ms != 0) {
         gs_items_set(page, gs_characters_of("entries"), gs_contents_of(&entries));
-        error = page->failed;
     }
     gs_buffer_close(&entries);
-    return error;
 }

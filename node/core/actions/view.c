@@ -39,13 +39,11 @@ static int finish_value(struct view *view, struct gs_buffer *buffer, struct gs_s
         *ret_value = gs_slice_make(copy, buffer->length);
     }
     gs_buffer_close(buffer);
-    return view->is_too_large ? GS_ETOOBIG : copy == NULL ? GS_ENOMEM : 0;
+    return view->is_too_large ? GS_ETOOBIG : 0;
 }
 
 static int look_up(struct view *view, struct gs_path path, bool reads_lists, struct gs_script_found *ret_found) {
-    if (gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &path) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &path);
     *view->steps += view->lookup_steps;
     const int type = gs_aggregate_field(view->aggregate, &path, NULL);
     *ret_found = (struct gs_script_found){.kind = GS_SCRIPT_ABSENT};
@@ -74,11 +72,9 @@ static int peek(void *context, const struct gs_path *path, struct gs_script_foun
 static int count_entries(void *context, const struct gs_path *path, uint32_t *ret_count) {
     const struct view *view = context;
     struct gs_path stored = *path;
-    const int error = gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored);
-    if (error == 0) {
-        *ret_count = gs_aggregate_count_entries(view->aggregate, &stored);
-    }
-    return error;
+    gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored);
+    *ret_count = gs_aggregate_count_entries(view->aggregate, &stored);
+    return 0;
 }
 
 static int compare_names(const void *left, const void *right) {
@@ -92,9 +88,6 @@ static int add_aliases(struct view *view, struct gs_slice *array) {
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
     const size_t capacity = count + (size_t)view->schema->rename_count * GS_SCHEMA_NAMES_MAX;
     struct gs_slice *names = gs_arena_alloc(view->arena, capacity * sizeof *names);
-    if (names == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < count; i++) {
         names[i] = gs_read_str(&reader, SIZE_MAX);
     }
@@ -136,9 +129,7 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     if (root_names > ROOT_NAMES_MAX) {
         return GS_ETOOBIG;
     }
-    if (gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored);
     gs_aggregate_names(view->aggregate, &stored, &names);
     const int error = finish_value(view, &names, ret_names);
     return error == 0 && has_aliases(view, path) ? add_aliases(view, ret_names) : error;
@@ -149,9 +140,7 @@ static int read_values(void *context, const struct gs_path *path, struct gs_slic
     struct view *view = context;
     struct gs_path stored = *path;
     struct gs_buffer values = {0};
-    if (gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_schema_resolve_path(view->schema, view->aggregate, view->arena, &stored);
     if (!has_aliases(view, path)) { /* otherwise the script sees other names than those of the stored members */
         gs_aggregate_small_values(view->aggregate, &stored, first, limit, &values);
     }
@@ -164,9 +153,6 @@ static int read_values(void *context, const struct gs_path *path, struct gs_slic
 const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                               struct gs_arena *arena, uint64_t *steps) {
     struct view *view = gs_arena_alloc(arena, sizeof *view);
-    if (view == NULL) {
-        return NULL;
-    }
     *view = (struct view){.source = {view, find, list_names, peek, count_entries, read_values},
                           .aggregate = aggregate,
                           .schema = schema,

@@ -7,8 +7,8 @@
 
 #include <globalstate/schema.h>
 
-/* Returns a source for `aggregate`, or NULL when out of memory. The source and the values that it yields are allocated
- * in `arena`. It borrows `aggregate` and `schema`, which may be NULL, and adds the cost of each access to `*steps`. */
+/* Returns a source for `aggregate`. The source and the values that it yields are allocated in `arena`. It borrows
+ * `aggregate` and `schema`, which may be NULL, and adds the cost of each access to `*steps`. */
 const struct gs_script_source *gs_action_view(const struct gs_aggregate *aggregate, const struct gs_schema *schema,
                                               struct gs_arena *arena, uint64_t *steps);
 /* Makes the source read another state and schema from now on. */

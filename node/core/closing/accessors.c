@@ -32,16 +32,6 @@ const struct gs_closed *gs_closing_latest(const struct gs_core *core) {
     return &core->closings->closed[core->closings->closed_count - 1];
 }
 
-bool gs_takeover_is_pending(const struct gs_core *core) {
-    const struct gs_takeover *takeover = &core->closings->takeover;
-    bool is = takeover->is_due || takeover->is_walking || takeover->reviewed_count != core->closings->closed_count;
-    for (uint32_t i = 0; i < core->origins.count && !is; i++) {
-        const struct gs_origin_state *it = core->origins.list[i];
-        is = !it->is_latest && !it->folded && gs_vector_seq(&core->origins.applied, &it->origin) > 0;
-    }
-    return is;
-}
-
 uint32_t gs_closing_closed_count(const struct gs_core *core) {
     return core->closings->closed_count;
 }

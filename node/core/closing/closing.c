@@ -344,16 +344,14 @@ void gs_closing_abandon(struct gs_core *core, const gs_origin *by, const gs_orig
     gs_fork_discard_branch(core, origin, seq, is_suspension);
 }
 
-static int add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {
+static void add_proposal(struct gs_core *core, const gs_origin *by, const struct gs_event *event, const gs_origin *of) {
     struct gs_closings *closings = core->closings;
     struct gs_origin_state *origin = gs_registry_find(core, of);
     if (gs_closing_find_proposal(core, of, by) != NULL) {
-        return 0;
+        return;
     }
-    if (gs_array_reserve((void **)&closings->proposals, &closings->proposal_capacity, closings->proposal_count,
-                         sizeof *closings->proposals) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&closings->proposals, &closings->proposal_capacity, closings->proposal_count,
+                     sizeof *closings->proposals);
     closings->proposals[closings->proposal_count++] =
         (struct gs_proposal){.of = *of, .by = *by, .seq = event->seq, .clock = event->clock};
     closings->suspension_mono_ms = 0;
@@ -363,19 +361,16 @@ static int add_proposal(struct gs_core *core, const gs_origin *by, const struct 
     }
     closings->self_ended = closings->self_ended || (origin != NULL && origin == core->origins.self);
     closings->key_ended = closings->key_ended || gs_closing_is_handed_on(core);
-    return 0;
 }
 
-static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
-                      const struct gs_closing_decision *decision) {
+static void add_closed(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
+                       const struct gs_closing_decision *decision) {
     struct gs_closings *closings = core->closings;
     if (gs_closing_find(core, &decision->of) != NULL) {
-        return 0;
+        return;
     }
-    if (gs_array_reserve((void **)&closings->closed, &closings->closed_capacity, closings->closed_count,
-                         sizeof *closings->closed) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&closings->closed, &closings->closed_capacity, closings->closed_count,
+                     sizeof *closings->closed);
     closings->closed[closings->closed_count++] =
         (struct gs_closed){.of = decision->of, .by = *by, .seq = event->seq, .final = decision->final};
     struct gs_origin_state *of = gs_registry_find(core, &decision->of);
@@ -388,16 +383,13 @@ static int add_closed(struct gs_core *core, const gs_origin *by, const struct gs
             gs_causal_clear(core, core->origins.list[i]); /* it is held when it comes again */
         }
     }
-    return 0;
 }
 
-static int add_retired(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
-                       const struct gs_closing_decision *decision) {
+static void add_retired(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
+                        const struct gs_closing_decision *decision) {
     struct gs_closings *closings = core->closings;
-    if (gs_array_reserve((void **)&closings->retired, &closings->retired_capacity, closings->retired_count,
-                         sizeof *closings->retired) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&closings->retired, &closings->retired_capacity, closings->retired_count,
+                     sizeof *closings->retired);
     closings->retired[closings->retired_count++] =
         (struct gs_retired){.key = decision->key, .heir = decision->heir, .by = *by, .seq = event->seq};
     /* A running region accepts writes until it has the retirement, so its earlier silence must not count as an end. */
@@ -406,60 +398,53 @@ static int add_retired(struct gs_core *core, const gs_origin *by, const struct g
             core->origins.list[i]->moved_mono_ms = core->mono_ms;
         }
     }
-    return 0;
 }
 
-int gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
+void gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
         struct gs_closing_decision decision = gs_closing_read_change(&event->changes[i]);
         switch (decision.kind) {
         case GS_DECIDES_NOTHING:
             break;
         case GS_DECIDES_PROPOSAL:
-            error = add_proposal(core, by, event, &decision.of);
+            add_proposal(core, by, event, &decision.of);
             break;
         case GS_DECIDES_CLOSING:
-            error = add_closed(core, by, event, &decision);
+            add_closed(core, by, event, &decision);
             break;
         case GS_DECIDES_RETIREMENT:
-            error = add_retired(core, by, event, &decision);
+            add_retired(core, by, event, &decision);
             break;
         case GS_DECIDES_LEASE:
             gs_peer_lease_notice(core, by);
             break;
         case GS_DECIDES_SUSPENSION:
-            error = gs_suspension_apply(core, by, event, &decision);
+            gs_suspension_apply(core, by, event, &decision);
             break;
         }
     }
-    return error;
 }
 
-static int add_vote(struct gs_proposal *proposal, const gs_origin *by, uint64_t seq) {
+static void add_vote(struct gs_proposal *proposal, const gs_origin *by, uint64_t seq) {
     for (uint32_t i = 0; i < proposal->vote_count; i++) {
         if (gs_origin_equal(&proposal->votes[i].by, by)) {
-            return 0;
+            return;
         }
     }
-    if (gs_array_reserve((void **)&proposal->votes, &proposal->vote_capacity, proposal->vote_count,
-                         sizeof *proposal->votes) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&proposal->votes, &proposal->vote_capacity, proposal->vote_count,
+                     sizeof *proposal->votes);
     proposal->votes[proposal->vote_count++] = (struct gs_vote){.by = *by, .seq = seq};
-    return 0;
 }
 
-int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head) {
-    int error = gs_suspension_confirm(core, origin, gs_batch_last_seq(head));
-    for (uint32_t i = 0; error == 0 && i < core->closings->proposal_count; i++) {
+void gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head) {
+    gs_suspension_confirm(core, origin, gs_batch_last_seq(head));
+    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
         struct gs_proposal *proposal = &core->closings->proposals[i];
         if (!proposal->over && gs_vector_seq(&origin->witnessed, &proposal->by) >= proposal->seq) {
-            error = add_vote(proposal, &origin->origin, gs_batch_last_seq(head));
+            add_vote(proposal, &origin->origin, gs_batch_last_seq(head));
         }
     }
     gs_suspensions_review(core);
-    return error;
 }
 
 void gs_closing_close(struct gs_core *core) {

@@ -78,7 +78,7 @@ bool gs_closing_begun(const struct gs_core *core, const gs_origin *origin);
 int gs_closing_takes(const struct gs_core *core, const struct gs_batch_head *head);
 /* False while nothing more of the origin would be taken. */
 bool gs_closing_wants(const struct gs_core *core, const gs_origin *origin);
-/* Whether what a batch decides is borne out by what it depends on: 0, GS_ECLOSING, GS_ENOMEM. */
+/* Whether what a batch decides is borne out by what it depends on: 0, GS_ECLOSING. */
 int gs_closing_check(const struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                      const struct gs_event *events);
 /* What our log has of the origin beyond `seq`, and what depends on it, is to be taken out (gs_cut) and written again by
@@ -88,10 +88,10 @@ void gs_closing_abandon(struct gs_core *core, const gs_origin *by, const gs_orig
  * that was thought lost? Then that is given up (gs_closing_abandon). */
 void gs_closing_overtaken(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                           const struct gs_event *events);
-/* Takes note of what an event decides. `by` is the origin that wrote it. 0 or GS_ENOMEM. */
-int gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event);
-/* Takes note of what a batch of `origin` depends on, after that has advanced. 0 or GS_ENOMEM. */
-int gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head);
+/* Takes note of what an event decides. `by` is the origin that wrote it. */
+void gs_closing_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event);
+/* Takes note of what a batch of `origin` depends on, after that has advanced. */
+void gs_closing_vote(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head);
 /* True if the key does not count any more: the log has a decision that it is retired, or it has been rotated and its
  * successor has written. */
 bool gs_closing_is_ended(const struct gs_core *core, const gs_public_key *key);
@@ -129,7 +129,7 @@ bool gs_proof_is_complete(const struct gs_core *core, const struct gs_past *past
  * while we do: by rule 2 (gossip/CLOSING.md) nobody will ever take that, nor what depends on it. */
 bool gs_proof_is_orphaned(const struct gs_core *core, const struct gs_proposal *proposal, uint64_t *ret_seq);
 
-/* closing_keep.c: into a checkpoint, and back: GS_EFORMAT, GS_ENOMEM. */
+/* closing_keep.c: into a checkpoint, and back: GS_EFORMAT. */
 void gs_closing_write(const struct gs_core *core, struct gs_buffer *out);
 int gs_closing_read(struct gs_core *core, struct gs_reader *reader);
 /* closing.c: marks the origins that what was read is about. */
@@ -145,8 +145,6 @@ void gs_takeover_notice(struct gs_core *core, const struct gs_delta *delta);
 void gs_takeover_recover(struct gs_core *core, struct gs_slice bytes);
 /* After a closing, wakes the requests and timers that waited for it, and schedules a walk if this node inherits. */
 void gs_takeover_review(struct gs_core *core);
-/* True if some replaced incarnation is still to be closed, or this node has yet to take over what it inherits. */
-bool gs_takeover_is_pending(const struct gs_core *core);
 /* Continues the walk. 0, or a failure of the core. */
 int gs_takeover_tick(struct gs_core *core, struct gs_update *update);
 

@@ -38,9 +38,6 @@ static int write_decision(struct gs_core *core, const gs_origin *of, const char 
     char id[2 * GS_ORIGIN_SIZE + 1];
     struct gs_buffer number = {0};
     gs_write_uint(&number, value);
-    if (number.failed != 0) {
-        return GS_ENOMEM;
-    }
     sodium_bin2hex(id, sizeof id, of->bytes, GS_ORIGIN_SIZE);
     const struct gs_slice paths[] = {gs_slice_make(name, strlen(name)),
                                      gs_slice_make(GS_CONFIRMED_FIELD, strlen(GS_CONFIRMED_FIELD))};

@@ -85,9 +85,7 @@ static void read_vote(struct gs_reader *reader, struct gs_vote *ret_vote) {
 
 static int read_votes(struct gs_reader *reader, struct gs_vote **votes, uint32_t *count, uint32_t *capacity) {
     for (uint32_t left = gs_read_array(reader, 2 * DECISIONS_MAX); left >= 2 && reader->error == 0; left -= 2) {
-        if (gs_array_reserve((void **)votes, capacity, *count, sizeof **votes) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)votes, capacity, *count, sizeof **votes);
         read_vote(reader, &(*votes)[(*count)++]);
     }
     return reader->error;
@@ -95,10 +93,8 @@ static int read_votes(struct gs_reader *reader, struct gs_vote **votes, uint32_t
 
 static int read_suspensions(struct gs_reader *reader, struct gs_closings *closings) {
     for (uint32_t left = gs_read_array(reader, DECISIONS_MAX); left > 0 && reader->error == 0; left--) {
-        if (gs_array_reserve((void **)&closings->suspensions, &closings->suspension_capacity,
-                             closings->suspension_count, sizeof *closings->suspensions) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&closings->suspensions, &closings->suspension_capacity, closings->suspension_count,
+                         sizeof *closings->suspensions);
         struct gs_suspension *suspension = &closings->suspensions[closings->suspension_count++];
         *suspension = (struct gs_suspension){0};
         gs_read_array_exact(reader, 7);
@@ -120,10 +116,8 @@ static int read_suspensions(struct gs_reader *reader, struct gs_closings *closin
 static int read_proposals(struct gs_reader *reader, struct gs_closings *closings) {
     int error = 0;
     for (uint32_t left = gs_read_array(reader, DECISIONS_MAX); left > 0 && error == 0; left--) {
-        if (gs_array_reserve((void **)&closings->proposals, &closings->proposal_capacity, closings->proposal_count,
-                             sizeof *closings->proposals) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&closings->proposals, &closings->proposal_capacity, closings->proposal_count,
+                         sizeof *closings->proposals);
         struct gs_proposal *proposal = &closings->proposals[closings->proposal_count++];
         *proposal = (struct gs_proposal){0};
         gs_read_array_exact(reader, 5);
@@ -138,10 +132,8 @@ static int read_proposals(struct gs_reader *reader, struct gs_closings *closings
 
 static int read_closed(struct gs_reader *reader, struct gs_closings *closings) {
     for (uint32_t left = gs_read_array(reader, DECISIONS_MAX); left > 0 && reader->error == 0; left--) {
-        if (gs_array_reserve((void **)&closings->closed, &closings->closed_capacity, closings->closed_count,
-                             sizeof *closings->closed) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&closings->closed, &closings->closed_capacity, closings->closed_count,
+                         sizeof *closings->closed);
         struct gs_closed *closed = &closings->closed[closings->closed_count++];
         gs_read_array_exact(reader, 4);
         read_origin(reader, &closed->of);
@@ -159,10 +151,8 @@ int gs_closing_read(struct gs_core *core, struct gs_reader *reader) {
     error = error != 0 ? error : read_closed(reader, closings);
     for (uint32_t left = error == 0 ? gs_read_array(reader, DECISIONS_MAX) : 0; left > 0 && reader->error == 0;
          left--) {
-        if (gs_array_reserve((void **)&closings->retired, &closings->retired_capacity, closings->retired_count,
-                             sizeof *closings->retired) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&closings->retired, &closings->retired_capacity, closings->retired_count,
+                         sizeof *closings->retired);
         struct gs_retired *retired = &closings->retired[closings->retired_count++];
         gs_read_array_exact(reader, 4);
         gs_read_bin_exact(reader, retired->key.bytes, sizeof retired->key.bytes);

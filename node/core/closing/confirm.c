@@ -18,7 +18,7 @@
 #include <sodium.h>
 #include <string.h>
 
-int gs_confirm_remember(struct gs_core *core) {
+void gs_confirm_remember(struct gs_core *core) {
     struct gs_unconfirmed *unconfirmed = core->unconfirmed;
     struct gs_buffer note = {0};
     uint32_t count = 0;
@@ -39,7 +39,7 @@ int gs_confirm_remember(struct gs_core *core) {
         gs_write_bin(&note, unconfirmed->origins[i].origin.bytes, GS_ORIGIN_SIZE);
         gs_write_uint(&note, unconfirmed->origins[i].seq);
     }
-    return gs_update_note(&core->later, GS_NOTE_UNCONFIRMED, &note);
+    gs_update_note(&core->later, GS_NOTE_UNCONFIRMED, &note);
 }
 
 void gs_confirm_recover(struct gs_core *core, struct gs_slice note) {
@@ -153,15 +153,16 @@ int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *pro
     return 0;
 }
 
-int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_CONFIRM_DISK);
     bool done = false;
     if (core->mode.store_away) {
-        return gs_away_answer(command, update);
+        gs_away_answer(command, update);
+        return;
     }
     command->error = gs_confirm_disk(core, &done, &command->problem);
     command->result.confirm_disk.is_done = done;
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }
 
 static bool was_confirmed(const struct gs_core *core, const gs_origin *origin) {

@@ -38,8 +38,8 @@ struct gs_update;
 enum { GS_UNCONFIRMED_MAX = 32 /* the most incarnations that can await confirmation; further ones need votes */ };
 
 /* Records that the current incarnation is ending only because a member did not respond at startup or the database
- * restarted. An operator may then confirm later that this disk has all its events. Returns 0 or GS_ENOMEM. */
-int gs_confirm_remember(struct gs_core *core);
+ * restarted. An operator may then confirm later that this disk has all its events. */
+void gs_confirm_remember(struct gs_core *core);
 /* Restores, at startup, the list of earlier incarnations whose disk an operator may confirm as complete. `note` is the
  * content of the metadata file GS_NOTE_UNCONFIRMED, and is ignored if it is malformed. */
 void gs_confirm_recover(struct gs_core *core, struct gs_slice note);
@@ -56,7 +56,7 @@ bool gs_confirm_is_given(const struct gs_core *core);
 int gs_confirm_disk(struct gs_core *core, bool *ret_done, struct gs_problem *problem);
 /* Handles GS_COMMAND_CONFIRM_DISK, an operator's confirmation that this disk is complete. Responds at once with the
  * result of gs_confirm_disk, or with an error while the store is unavailable. */
-int gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_confirm_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* True if this node may close (permanently end) the origin without the members' votes, because an operator has
  * confirmed that this disk has all of the origin's events. */
 bool gs_confirm_covers(const struct gs_core *core, const struct gs_origin_state *origin);

@@ -63,9 +63,11 @@ bool gs_dismissal_write(const struct gs_core *core, const gs_public_key *key, st
     return true;
 }
 
-int gs_dismissal_tell(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
+void gs_dismissal_tell(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_buffer message = {0};
-    return gs_dismissal_write(core, &peer->key, &message) ? gs_update_send(update, peer->id, &message) : 0;
+    if (gs_dismissal_write(core, &peer->key, &message)) {
+        gs_update_send(update, peer->id, &message);
+    }
 }
 
 static void restart_list(struct gs_dismissal *dismissal) {
@@ -77,7 +79,7 @@ static void restart_list(struct gs_dismissal *dismissal) {
 }
 
 /* The members may close further incarnations later, so the final events only grow. Sets `*ret_is_new` on a change. */
-static int take(struct gs_core *core, const struct gs_message *message, bool *ret_is_new) {
+static void take(struct gs_core *core, const struct gs_message *message, bool *ret_is_new) {
     struct gs_dismissal *dismissal = &core->closings->dismissal;
     int error = 0;
     *ret_is_new = !dismissal->is_received || (message->is_final && !dismissal->is_final);
@@ -93,23 +95,24 @@ static int take(struct gs_core *core, const struct gs_message *message, bool *re
     if (*ret_is_new) {
         restart_list(dismissal);
     }
-    return error == GS_ENOMEM ? error : 0;
 }
 
-int gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
-                         struct gs_update *update) {
+void gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
+                          struct gs_update *update) {
     const struct gs_trust_entry *sender = gs_trust_find_key(core->config.trust, &peer->key);
     const struct gs_dismissal *dismissal = &core->closings->dismissal;
     struct gs_buffer note = {0};
     bool is_new = false;
     const bool counts = sender != NULL && gs_stable_counts(core, sender) && !gs_suspension_excludes(core, &peer->key);
-    int error = counts ? take(core, message, &is_new) : 0;
-    if (error != 0 || !is_new) {
-        return error;
+    if (counts) {
+        take(core, message, &is_new);
+    }
+    if (!is_new) {
+        return;
     }
     gs_buffer_append(&note, core->config.keys.public_key.bytes, GS_PUBLIC_KEY_SIZE);
     gs_message_write_dismissal(dismissal->is_final, &dismissal->finals, &note);
-    return gs_update_note(update, GS_NOTE_DISMISSED, &note);
+    gs_update_note(update, GS_NOTE_DISMISSED, &note);
 }
 
 int gs_dismissal_recover(struct gs_core *core, struct gs_slice bytes) {
@@ -120,7 +123,7 @@ int gs_dismissal_recover(struct gs_core *core, struct gs_slice bytes) {
                     : gs_message_decode(bytes.bytes + GS_PUBLIC_KEY_SIZE, bytes.length - GS_PUBLIC_KEY_SIZE, &message);
     error = error == 0 && message.kind != GS_MESSAGE_DISMISSAL ? GS_EFORMAT : error;
     if (error == 0 && memcmp(bytes.bytes, core->config.keys.public_key.bytes, GS_PUBLIC_KEY_SIZE) == 0) {
-        error = take(core, &message, &is_new);
+        take(core, &message, &is_new);
     }
     gs_message_close(&message);
     return error;
@@ -158,7 +161,7 @@ int gs_dismissal_tick(struct gs_core *core, struct gs_update *update) {
     }
     if (error == 0 && !gs_vector_covers(&have, &core->log.stored)) {
         dismissal->read_mono_ms = core->mono_ms + READ_MS;
-        error = gs_update_log_read(update, GS_DISMISSAL_READ, &have);
+        gs_update_log_read(update, GS_DISMISSAL_READ, &have);
     }
     gs_vector_close(&have);
     return error;
@@ -178,16 +181,13 @@ static int list_events(struct gs_core *core, const struct gs_batch_head *head, s
             copy = gs_slice_make(gs_arena_copy(&dismissal->arena, record.bytes, record.length), record.length);
             dismissal->bytes += record.length;
         }
-        error = copy.bytes == NULL ? GS_ENOMEM
-                                   : gs_arena_grow(&dismissal->arena, &dismissal->events, dismissal->count,
-                                                   &dismissal->capacity, 16, sizeof *dismissal->events);
-        if (error == 0) {
-            dismissal->events[dismissal->count++] = (struct gs_dismissed_event){.record = copy, .index = i};
-        }
+        gs_arena_grow(&dismissal->arena, &dismissal->events, dismissal->count, &dismissal->capacity, 16,
+                      sizeof *dismissal->events);
+        dismissal->events[dismissal->count++] = (struct gs_dismissed_event){.record = copy, .index = i};
     }
     gs_arena_close(&arena);
     const struct gs_head end = {.origin = head->origin, .seq = gs_batch_last_seq(head)};
-    return error == GS_ENOMEM ? error : gs_vector_set(&dismissal->listed, &end);
+    return gs_vector_set(&dismissal->listed, &end);
 }
 
 int gs_dismissal_log_read(struct gs_core *core, const struct gs_core_event *event) {

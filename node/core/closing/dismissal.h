@@ -30,9 +30,9 @@ struct gs_dismissed_event {
 bool gs_dismissal_write(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out);
 /* The following functions return 0 or an error that is fatal to the core. */
 /* Sends the peer its dismissal, if it has one. */
-int gs_dismissal_tell(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
-int gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
-                         struct gs_update *update);
+void gs_dismissal_tell(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
+void gs_dismissal_receive(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
+                          struct gs_update *update);
 /* Takes the contents of GS_NOTE_DISMISSED. Ignores them if they concern another key, and fails if they are malformed.
  */
 int gs_dismissal_recover(struct gs_core *core, struct gs_slice bytes);

@@ -125,27 +125,25 @@ static struct gs_lease_word review(struct gs_core *core) {
                                   .until_mono_ms = is_lasting || failure->is_waiting ? 1 : 0};
 }
 
-int gs_failure_step(struct gs_core *core, struct gs_update *update) {
+void gs_failure_step(struct gs_core *core, struct gs_update *update) {
     struct gs_closings *closings = core->closings;
     const struct gs_lease_word notice = review(core);
     const bool has_failed = notice.seq != GS_FAILURE_NONE;
     if (!has_failed && closings->notice_mono_ms == 0) {
-        return 0;
+        return;
     }
     const bool is_due = !has_failed || core->mono_ms >= closings->notice_mono_ms;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < gs_relay_peer_count(core); i++) {
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (is_due || peer->up_mono_ms == core->mono_ms) {
             struct gs_buffer message = {0};
             gs_message_write_lease(&notice, &message);
-            error = gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+            gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
         }
     }
     if (is_due) {
         closings->notice_mono_ms = has_failed ? core->mono_ms + NOTICE_MS : 0;
     }
-    return error;
 }
 
 uint64_t gs_failure_deadline(const struct gs_core *core) {

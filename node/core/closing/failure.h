@@ -52,8 +52,8 @@ bool gs_failure_peer_is_down(const struct gs_core *core, const gs_public_key *ke
 
 /* Records a lease message if it is a notice, and returns whether it is one. */
 bool gs_failure_take_notice(const struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word);
-/* Call in every step, after its event. Updates the record, and sends the notices. Returns 0 or GS_ENOMEM. */
-int gs_failure_step(struct gs_core *core, struct gs_update *update);
+/* Call in every step, after its event. Updates the record, and sends the notices. */
+void gs_failure_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_failure_deadline(const struct gs_core *core);
 
 #endif

@@ -191,21 +191,21 @@ void gs_peer_lease_start(struct gs_core *core) {
 }
 
 /* Grants the request if this node stores the events that it names. */
-static int grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static void grant(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_member_entry *member = gs_members_find(core, &peer->key);
     struct gs_lease_word word = peer->lease;
     struct gs_buffer message = {0};
     if (member == NULL || !word.asks || gs_vector_seq(&core->log.stored, &word.origin) < word.seq) {
-        return 0;
+        return;
     }
     if (!gs_earlier_votes_are_known(core) && !gs_suspension_holds_other(core, &peer->key)) {
-        return 0; /* the requester's log has just shown a restored node its earlier origins */
+        return; /* the requester's log has just shown a restored node its earlier origins */
     }
     GS_ASSERT(!core->mode.retired && !gs_suspension_excludes(core, &peer->key));
     member->leased_mono_ms = core->mono_ms;
     peer->lease.asks = word.asks = false;
     gs_message_write_lease(&word, &message);
-    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+    gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
 /* The peers grant a request for the period that the log had then, and a shorter one may be about to replace it. */
@@ -242,8 +242,8 @@ static void note_grant(const struct gs_core *core, struct gs_peer_state *peer, u
     }
 }
 
-int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
-                          struct gs_update *update) {
+void gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
+                           struct gs_update *update) {
     struct gs_peer_lease *lease = &core->closings->lease;
     if (!word->asks) {
         const bool is_valid = gs_origin_equal(&word->origin, &core->origins.self->origin) &&
@@ -255,19 +255,19 @@ int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, cons
             lease->granted = *word;
             lease->is_lifted = lease->is_lifted && !gs_peer_lease_is_held(core);
         }
-        return 0;
+        return;
     }
     if (core->mode.retired || !gs_peer_lease_responds(core, &peer->key) || gs_suspension_excludes(core, &peer->key) ||
         gs_closing_begun(core, &word->origin)) {
         peer->lease.asks = false;
-        return 0;
+        return;
     }
     /* Under load, the newest events are always in transit. The oldest request therefore waits for the next one. */
-    const int error = grant(core, peer, update);
+    grant(core, peer, update);
     if (!peer->lease.asks || !gs_origin_equal(&peer->lease.origin, &word->origin)) {
         peer->lease = *word;
     }
-    return error != 0 ? error : grant(core, peer, update);
+    grant(core, peer, update);
 }
 
 /* True if this region would be fenced without a lease, and has written enough to be the cause of its peers' lag. */
@@ -312,16 +312,15 @@ int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update) {
                                        .until_ms = core->now_ms + duration_ms(core)};
     const struct gs_failure *failure = &core->closings->failure;
     const bool asks = duration_ms(core) > 0 && failure->begun_mono_ms == 0 && !failure->is_waiting;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && asks && i < gs_relay_peer_count(core); i++) {
+    for (uint32_t i = 0; asks && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (gs_joining_has_written(core, &peer->key)) { /* the voters may not trust a new key yet */
             struct gs_buffer message = {0};
             gs_message_write_lease(&word, &message);
-            error = gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+            gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
         }
     }
-    return error;
+    return 0;
 }
 
 uint64_t gs_peer_lease_deadline(const struct gs_core *core) {

@@ -68,9 +68,8 @@ void gs_peer_lease_start(struct gs_core *core);
  * the second when it applies one. */
 void gs_peer_lease_note_declared(struct gs_core *core, uint64_t period_ms);
 void gs_peer_lease_notice(struct gs_core *core, const gs_origin *by);
-/* These return 0 or GS_ENOMEM. */
-int gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
-                          struct gs_update *update);
+void gs_peer_lease_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_lease_word *word,
+                           struct gs_update *update);
 int gs_peer_lease_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_peer_lease_deadline(const struct gs_core *core);
 

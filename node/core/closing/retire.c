@@ -164,7 +164,7 @@ static int write_retirement(struct gs_core *core, const struct gs_command *comma
         .change_count = retiring.count,
         .changes = retiring.changes,
     };
-    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    int error = gs_write_own(core, &write);
     gs_buffer_close(&value);
     return error;
 }
@@ -174,23 +174,26 @@ int gs_retire_command(struct gs_core *core, struct gs_command *command, struct g
     const struct gs_trust_entry *heir = NULL;
     command->error = gs_writer_error(core, GS_WRITER_RETIREMENTS);
     if (command->error != 0) {
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return 0;
     }
     if (check(core, command, &heir) != 0) {
-        return gs_update_answer(update, command); /* with the problem */
+        gs_update_answer(update, command); /* with the problem */
+        return 0;
     }
     int error = write_retirement(core, command, &heir->key);
     if (error == GS_EBUSY || error == GS_EINVAL) {
         command->error = GS_EOVERLOADED;
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return 0;
     }
     if (error != 0) {
         command->error = error;
-        (void)gs_update_answer(update, command);
+        gs_update_answer(update, command);
         return error;
     }
     struct gs_report report = {.core = core, .arena = &command->arena};
     command->result.retire.heir = gs_report_text(&report, heir->region);
-    command->error = report.error;
-    return gs_group_answer(core, command, core->log.open.number, update);
+    gs_group_answer(core, command, core->log.open.number, update);
+    return 0;
 }

@@ -26,39 +26,35 @@ static struct gs_suspension *find(const struct gs_core *core, const struct gs_cl
     return NULL;
 }
 
-static int add_vote(struct gs_suspension *suspension, const struct gs_vote *vote) {
-    if (gs_array_reserve((void **)&suspension->votes, &suspension->vote_capacity, suspension->vote_count,
-                         sizeof *suspension->votes) != 0) {
-        return GS_ENOMEM;
-    }
+static void add_vote(struct gs_suspension *suspension, const struct gs_vote *vote) {
+    gs_array_reserve((void **)&suspension->votes, &suspension->vote_capacity, suspension->vote_count,
+                     sizeof *suspension->votes);
     suspension->votes[suspension->vote_count++] = *vote;
-    return 0;
 }
 
-int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
-                        const struct gs_closing_decision *decision) {
+void gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
+                         const struct gs_closing_decision *decision) {
     struct gs_closings *closings = core->closings;
     const struct gs_vote step = {.by = *by, .seq = event->seq};
     closings->suspension_mono_ms = 0;
     if (decision->step == GS_SUSPENSION_PROPOSES) {
-        if (gs_array_reserve((void **)&closings->suspensions, &closings->suspension_capacity,
-                             closings->suspension_count, sizeof *closings->suspensions) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&closings->suspensions, &closings->suspension_capacity, closings->suspension_count,
+                         sizeof *closings->suspensions);
         struct gs_suspension *added = &closings->suspensions[closings->suspension_count++];
         *added = (struct gs_suspension){.key = decision->key, .proposed = step, .clock = event->clock};
         closings->open_suspension_count++;
-        return add_vote(added, &step);
+        add_vote(added, &step);
+        return;
     }
     struct gs_suspension *suspension = find(core, decision);
     if (suspension == NULL || suspension->ended.seq > 0) {
-        return 0;
+        return;
     }
     if (decision->step == GS_SUSPENSION_ENDS) {
         suspension->ended = step;
     }
     if (decision->step == GS_SUSPENSION_ENDS || suspension->held.seq > 0) {
-        return 0;
+        return;
     }
     if (decision->step == GS_SUSPENSION_HOLDS) {
         suspension->held = step;
@@ -68,24 +64,24 @@ int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct 
             closings->held_commit = core->log.open.number;
         }
     }
-    return add_vote(suspension, &step);
+    add_vote(suspension, &step);
 }
 
 static bool has_witnessed(const struct gs_origin_state *origin, const struct gs_vote *event) {
     return event->seq > 0 && gs_vector_seq(&origin->witnessed, &event->by) >= event->seq;
 }
 
-int gs_suspension_confirm(struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->closings->suspension_count; i++) {
+void gs_suspension_confirm(struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq) {
+    for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
         struct gs_suspension *suspension = &core->closings->suspensions[i];
         bool is_new = has_witnessed(origin, &suspension->held) && !has_witnessed(origin, &suspension->ended);
         for (uint32_t j = 1; is_new && j < suspension->vote_count; j++) {
             is_new = !gs_origin_equal(&suspension->votes[j].by, &origin->origin);
         }
-        error = is_new ? add_vote(suspension, &(struct gs_vote){origin->origin, seq}) : 0;
+        if (is_new) {
+            add_vote(suspension, &(struct gs_vote){origin->origin, seq});
+        }
     }
-    return error;
 }
 
 /* An end that only the driver and the region have is lost with the driver's disk, and the others then close the

@@ -34,13 +34,13 @@ struct gs_suspension {
 };
 
 /* suspension.c records the suspensions, and answers what follows from them. */
-/* Records a step that `by` has written. Returns 0 or GS_ENOMEM. */
-int gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
-                        const struct gs_closing_decision *decision);
+/* Records a step that `by` has written. */
+void gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct gs_event *event,
+                         const struct gs_closing_decision *decision);
 /* Sets `is_over`. Call after a batch is applied, and after a checkpoint is restored. */
 void gs_suspensions_review(struct gs_core *core);
-/* Records the batch of `origin` that ends at `seq`, if it confirms a hold. Returns 0 or GS_ENOMEM. */
-int gs_suspension_confirm(struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
+/* Records the batch of `origin` that ends at `seq`, if it confirms a hold. */
+void gs_suspension_confirm(struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq);
 /* True if the causal past of a peer's batch entitles its writer to the step. */
 bool gs_suspension_allows(const struct gs_core *core, const struct gs_past *past,
                           const struct gs_closing_decision *decision);

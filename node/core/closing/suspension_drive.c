@@ -53,7 +53,7 @@ static int write_field(struct gs_core *core, const char *event_type, const char 
                                    .change_count = 1,
                                    .changes = &change};
     int error = core->log.writer.count > 0 ? gs_group_seal_own(core, &core->log.open) : 0;
-    error = error != 0 ? error : value->failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    error = error != 0 ? error : gs_write_own(core, &write);
     gs_buffer_close(value);
     return error == GS_EINVAL ? GS_EBUSY : error;
 }
@@ -495,7 +495,7 @@ int gs_suspend_command(struct gs_core *core, struct gs_command *command, struct 
     } else {
         command->problem.code = gs_writer_error(core, GS_WRITER_SUSPENSIONS);
     }
-    command->error = error != 0 ? error : command->problem.code != 0 ? command->problem.code : report.error;
-    const int failed = gs_update_answer(update, command);
-    return error != 0 ? error : failed;
+    command->error = error != 0 ? error : command->problem.code;
+    gs_update_answer(update, command);
+    return error;
 }

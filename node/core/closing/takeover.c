@@ -51,18 +51,17 @@ struct taking {
     uint32_t count;
 };
 
-static int add_op(struct taking *taking, const struct gs_path *path, struct gs_op kind, int64_t amount) {
+static void add_op(struct taking *taking, const struct gs_path *path, struct gs_op kind, int64_t amount) {
     struct gs_op *op = &taking->ops[taking->count++];
     *op = kind;
     op->value = gs_spend_encode_amount(&taking->arena, amount);
-    return op->value.bytes != NULL ? gs_path_copy(path, &taking->arena, &op->path) : GS_ENOMEM;
+    gs_path_copy(path, &taking->arena, &op->path);
 }
 
 static int look_at_counter(void *context, const struct gs_rights *rights) {
     struct taking *taking = context;
     const gs_origin *self = &taking->core->origins.self->origin;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < rights->count; i++) {
+    for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
         if (holder->rights <= 0 || !gs_closing_inherits(taking->core, &holder->origin, self)) {
             continue;
@@ -74,20 +73,21 @@ static int look_at_counter(void *context, const struct gs_rights *rights) {
         if (taking->ops == NULL) {
             taking->ops = gs_arena_alloc(&taking->arena, GS_OPS_PER_EVENT_MAX * sizeof *taking->ops);
         }
-        if (taking->ops == NULL || taking->count + 1 > GS_OPS_PER_EVENT_MAX) {
+        if (taking->count + 1 > GS_OPS_PER_EVENT_MAX) {
             taking->core->closings->takeover.is_due = true; /* the rest another time */
-            return taking->ops == NULL ? GS_ENOMEM : 0;
+            return 0;
         }
         const struct gs_op takeover = {.kind = GS_OP_TAKEOVER, .target = holder->origin, .has_target = true};
-        error = add_op(taking, &rights->path, takeover, holder->rights);
+        add_op(taking, &rights->path, takeover, holder->rights);
     }
-    return error;
+    return 0;
 }
 
 static int take_from(struct gs_core *core, const struct gs_cell *cell) {
     struct taking taking = {.core = core};
-    int error = gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &taking);
-    if (error == 0 && taking.count > 0) {
+    gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &taking);
+    int error = 0;
+    if (taking.count > 0) {
         const char *type = "gs.rights.takeover";
         struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
                                          .aggregate_id = gs_cell_id(cell),
@@ -122,24 +122,21 @@ static bool is_to_come(const struct gs_takeover *takeover, const struct gs_cell 
 
 /* Loads the next states that may hold rights. They stay in a full cache until their visit, so the walk asks only for as
  * many as it normally visits in half of GS_COLD_STAY_MS. While they need no event, it asks for more each time. */
-static int ask_ahead(struct gs_core *core) {
+static void ask_ahead(struct gs_core *core) {
     gs_cold_await_rights(core, true);
     const struct gs_takeover *takeover = &core->closings->takeover;
     const uint32_t ahead = takeover->ahead > 0 && !takeover->is_slow ? takeover->ahead : 1;
     core->closings->takeover.ahead = 2 * ahead < AHEAD_MAX ? 2 * ahead : AHEAD_MAX;
     size_t end = core->closings->takeover.bucket + BUCKETS_AHEAD;
-    int error = 0;
     end = end < core->cells.table.bucket_count ? end : core->cells.table.bucket_count;
-    for (size_t i = core->closings->takeover.bucket, asked = 0; error == 0 && i < end && asked < ahead; i++) {
-        for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); error == 0 && it != NULL;
-             it = it->next) {
+    for (size_t i = core->closings->takeover.bucket, asked = 0; i < end && asked < ahead; i++) {
+        for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, i); it != NULL; it = it->next) {
             if (is_to_come(takeover, (struct gs_cell *)it)) {
-                error = gs_cold_ask_in_background(core, (struct gs_cell *)it);
+                gs_cold_ask_in_background(core, (struct gs_cell *)it);
                 asked++;
             }
         }
     }
-    return error;
 }
 
 static uint64_t pause_after_event(const struct gs_cell *cell) {
@@ -161,7 +158,10 @@ static int look(struct gs_core *core, uint64_t *pause_ms, bool *ret_waits) {
         }
         if (is_to_come(takeover, cell)) {
             *ret_waits = true;
-            return cell->asked ? 0 : ask_ahead(core);
+            if (!cell->asked) {
+                ask_ahead(core);
+            }
+            return 0;
         }
         const uint64_t version = cell->version;
         int error = cell->aggregate != NULL ? take_from(core, cell) : 0;
@@ -246,10 +246,10 @@ static bool is_finished(const struct gs_core *core) {
     return finished;
 }
 
-static int set_noted(struct gs_takeover *takeover, bool is_noted, struct gs_update *update) {
+static void set_noted(struct gs_takeover *takeover, bool is_noted, struct gs_update *update) {
     struct gs_buffer note = {0};
     if (takeover->is_noted == is_noted) {
-        return 0;
+        return;
     }
     takeover->is_noted = is_noted;
     if (is_noted) {
@@ -257,7 +257,7 @@ static int set_noted(struct gs_takeover *takeover, bool is_noted, struct gs_upda
         gs_write_bin(&note, takeover->by.bytes, GS_ORIGIN_SIZE);
         gs_write_uint(&note, takeover->seq);
     }
-    return gs_update_note(update, GS_NOTE_TAKEOVER, &note);
+    gs_update_note(update, GS_NOTE_TAKEOVER, &note);
 }
 
 /* If another walk is due, its first pass precedes the second one, and does only urgent work. */
@@ -302,11 +302,14 @@ int gs_takeover_tick(struct gs_core *core, struct gs_update *update) {
         gs_cold_await_rights(core, false);
     }
     if (!takeover->is_due && !takeover->is_walking) {
-        return !takeover->is_noted && is_finished(core) ? set_noted(takeover, true, update) : 0;
+        if (!takeover->is_noted && is_finished(core)) {
+            set_noted(takeover, true, update);
+        }
+        return 0;
     }
     /* The events that take over must follow the batch with the closing, which has then been reviewed. */
     const bool may_walk =
         gs_closing_are_own_stored(core) && !gs_drain_is_on(core) && core->mono_ms >= takeover->resume_mono_ms;
-    const int error = set_noted(takeover, false, update);
-    return error == 0 && may_walk ? walk(core) : error;
+    set_noted(takeover, false, update);
+    return may_walk ? walk(core) : 0;
 }

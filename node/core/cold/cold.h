@@ -41,11 +41,11 @@ bool gs_cold_is_off(const struct gs_core *core);
 uint64_t gs_cold_warm_bytes(const struct gs_core_stats *stats);
 /* Returns gs_cold_warm_bytes of the core's present state. */
 uint64_t gs_cold_state_bytes(const struct gs_core *core);
-/* Requests an asynchronous load of an evicted aggregate. Repeated calls cause only one load. Returns 0 or GS_ENOMEM. */
-int gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
+/* Requests an asynchronous load of an evicted aggregate. Repeated calls cause only one load. */
+void gs_cold_ask(struct gs_core *core, struct gs_cell *cell);
 /* The same for work that walks over many aggregates. Only a few such loads run at once, so that no request waits behind
  * them. A later gs_cold_ask makes the load urgent. */
-int gs_cold_ask_in_background(struct gs_core *core, struct gs_cell *cell);
+void gs_cold_ask_in_background(struct gs_core *core, struct gs_cell *cell);
 /* Loads an evicted aggregate into memory, and blocks while the store reads it. Returns 0, GS_ENOMEM, or a store error
  * such as GS_ESTORE, which leaves the aggregate evicted. */
 int gs_cold_fetch(struct gs_core *core, struct gs_cell *cell);
@@ -62,20 +62,19 @@ int gs_cold_await_keys(struct gs_core *core, struct gs_command *command, const s
 /* A gate before those, for a command with `limits_loads`. It requests a few states at a time, because their sizes are
  * unknown until then, and rejects the command with GS_ETOOBIG once they fill the cache and others are still missing. */
 int gs_cold_await_gradually(struct gs_core *core, struct gs_command *command);
-/* gs_cold_await_keys for a read. Returns true if it has passed the command to gs_waits_add. `*ret_error` is 0 or
- * GS_ENOMEM. */
+/* gs_cold_await_keys for a read. Returns true if it has passed the command to gs_waits_add. */
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
-                        uint32_t count, struct gs_update *update, int *ret_error);
+                        uint32_t count, struct gs_update *update);
 /* Requests the record of an aggregate's home for a GS_COMMAND_HOME, if that record is evicted. Returns true if it has
- * taken the command, which then waits for the load or has failed. `*ret_error` is 0 or GS_ENOMEM. */
-bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+ * taken the command, which then waits for the load or has failed. */
+bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Requests the evicted aggregates on one page of a list. The page has up to `page->limit` aggregates of the requested
  * type and id prefix that follow `after` ("type/id"). Returns true if it has taken the command, which then waits for
- * the loads or has failed. `*ret_error` is 0 or GS_ENOMEM. */
+ * the loads or has failed. */
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
-                        struct gs_slice after, struct gs_update *update, int *ret_error);
+                        struct gs_slice after, struct gs_update *update);
 /* True if all aggregates that the events change are in memory. Otherwise requests the missing states. */
-bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error);
+bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count);
 
 /* Schedules a retry within `ms` of the commands and batches that wait for evicted aggregates, even if no load
  * finishes. */
@@ -92,8 +91,8 @@ void gs_cold_forget(struct gs_core *core, struct gs_cell *cell);
 /* Records that a write needs this in-memory state, so that eviction treats it as recently written. */
 void gs_cold_use(struct gs_core *core, struct gs_cell *cell);
 /* Adds the queued loads of evicted aggregates to `update`, and evicts aggregates if memory is over its limit. Runs at
- * the end of gs_core_step. Returns 0 or GS_ENOMEM. */
-int gs_cold_step(struct gs_core *core, struct gs_update *update);
+ * the end of gs_core_step. */
+void gs_cold_step(struct gs_core *core, struct gs_update *update);
 void gs_cold_evict(struct gs_core *core);
 /* Evicts the states of `keep`, which has just been stored, unless they take more than `largest_bytes` of memory. */
 void gs_cold_evict_kept(struct gs_core *core, const struct gs_keep *keep, size_t largest_bytes);
@@ -101,14 +100,14 @@ uint64_t gs_cold_deadline(const struct gs_core *core);
 void gs_cold_close(struct gs_core *core);
 
 /* Computes the metadata that a checkpoint stores with an aggregate's state, such as its hash and expiry time. An
- * evicted aggregate must be listed, and have no redo list. Returns 0 or GS_ENOMEM. */
+ * evicted aggregate must be listed, and have no redo list. */
 int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Computes the same metadata for an entry that is not in the core's table, from its state and `updated` alone. The
  * result is not `known` if the state is erased or has only rights left. Returns 0 or the error of its encoding. */
 int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Restores an aggregate at startup as evicted, without loading its state. It uses only the checkpoint's metadata,
- * `state->marks`, which must be present. Returns 0 or GS_ENOMEM. */
-int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
+ * `state->marks`, which must be present. */
+void gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state);
 
 /* Returns the number of evicted aggregates whose loads are queued or running. */

@@ -233,8 +233,10 @@ int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *ce
                                         .ends_ms = gs_expiry_at(cell)};
     int error = gs_aggregate_visit_rights(aggregate, mark_rights, ret_marks);
     error = error != 0 ? error : gs_aggregate_visit_timers(aggregate, mark_timer, ret_marks);
-    return error != 0 ? error
-                      : gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, aggregate, &ret_marks->leaf);
+    if (error == 0) {
+        gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, aggregate, &ret_marks->leaf);
+    }
+    return error;
 }
 
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state) {
@@ -243,17 +245,24 @@ bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *s
     return !gs_cold_is_off(core) && state->marks.known && !is_permanent(state->type) && !is_needed;
 }
 
-int gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {
+void gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state) {
     const struct gs_keep_marks *marks = &state->marks;
     cell->has_rights = marks->has_rights;
     cell->leaves_rights = marks->leaves_rights;
     core->stats.cold++;
-    int error = gs_digest_restored(core, cell, &marks->leaf);
-    error = error == 0 && marks->has_fingerprint ? gs_fingerprinted_add(core, cell) : error;
-    error = error == 0 && !marks->exists ? gs_erasure_restore(core, cell, &marks->leaf) : error;
-    if (error == 0 && marks->exists) {
-        error = marks->has_expired ? gs_expiry_hide_rights(core, cell) : gs_cells_list_restored(core, cell);
+    gs_digest_restored(core, cell, &marks->leaf);
+    if (marks->has_fingerprint) {
+        gs_fingerprinted_add(core, cell);
     }
-    error = error != 0 ? error : gs_timers_restore(core, cell, marks);
-    return error == 0 && marks->ends_ms > 0 ? gs_expiry_put(core, cell, marks->ends_ms) : error;
+    if (!marks->exists) {
+        gs_erasure_restore(core, cell, &marks->leaf);
+    } else if (marks->has_expired) {
+        gs_expiry_hide_rights(core, cell);
+    } else {
+        gs_cells_list_restored(core, cell);
+    }
+    gs_timers_restore(core, cell, marks);
+    if (marks->ends_ms > 0) {
+        gs_expiry_put(core, cell, marks->ends_ms);
+    }
 }

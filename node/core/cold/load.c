@@ -47,13 +47,10 @@ static struct gs_core_load describe(const struct gs_core *core, const struct gs_
     return load;
 }
 
-static int enqueue(struct gs_load_queue *queue, struct gs_cell *cell) {
-    if (gs_array_reserve((void **)&queue->cells, &queue->capacity, queue->count, sizeof *queue->cells) != 0) {
-        return GS_ENOMEM;
-    }
+static void enqueue(struct gs_load_queue *queue, struct gs_cell *cell) {
+    gs_array_reserve((void **)&queue->cells, &queue->capacity, queue->count, sizeof *queue->cells);
     queue->cells[queue->count++] = cell;
     cell->asked = true;
-    return 0;
 }
 
 static void dequeue(struct gs_load_queue *queue, uint32_t first, uint32_t count) {
@@ -63,11 +60,11 @@ static void dequeue(struct gs_load_queue *queue, uint32_t first, uint32_t count)
     }
 }
 
-int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
+void gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
     struct gs_cold *cold = core->cold;
     cell->asked_by_index = false;
     if (cell->aggregate != NULL) {
-        return 0;
+        return;
     }
     for (uint32_t i = 0; cell->asked && i < cold->background.count; i++) {
         if (cold->background.cells[i] == cell) {
@@ -75,16 +72,20 @@ int gs_cold_ask(struct gs_core *core, struct gs_cell *cell) {
             cell->asked = false;
         }
     }
-    return cell->asked ? 0 : enqueue(&cold->wanted, cell);
+    if (!cell->asked) {
+        enqueue(&cold->wanted, cell);
+    }
 }
 
-int gs_cold_ask_in_background(struct gs_core *core, struct gs_cell *cell) {
+void gs_cold_ask_in_background(struct gs_core *core, struct gs_cell *cell) {
     cell->asked_by_index = false;
-    return cell->aggregate != NULL || cell->asked ? 0 : enqueue(&core->cold->background, cell);
+    if (cell->aggregate == NULL && !cell->asked) {
+        enqueue(&core->cold->background, cell);
+    }
 }
 
 /* Starts the first loads of the queue, until `most` are in progress. */
-static int hand_out(struct gs_core *core, struct gs_load_queue *queue, uint32_t most, struct gs_update *update) {
+static void hand_out(struct gs_core *core, struct gs_load_queue *queue, uint32_t most, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     uint32_t taken = 0;
     for (; taken < queue->count && cold->under_way < most; taken++) {
@@ -96,33 +97,29 @@ static int hand_out(struct gs_core *core, struct gs_load_queue *queue, uint32_t 
                 gs_waits_count(core, GS_LINE_LOCAL) > 0 || cold->batches_wait ? core->mono_ms + 1 : cold->retry_mono_ms;
             continue;
         }
-        if (gs_update_load(update, &load) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_update_load(update, &load);
         cold->under_way++;
     }
     dequeue(queue, 0, taken);
-    return 0;
 }
 
 /* Redo lists come before other background work, because checkpoints wait for them. */
-static int hand_out_redo(struct gs_core *core, uint32_t most, struct gs_update *update) {
+static void hand_out_redo(struct gs_core *core, uint32_t most, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     struct gs_cell *cell = NULL;
-    int error = 0;
-    while (error == 0 && cold->redo.first != NULL && core->mono_ms >= cold->redo.retry_mono_ms &&
+    while (cold->redo.first != NULL && core->mono_ms >= cold->redo.retry_mono_ms &&
            cold->under_way + cold->wanted.count < most && (cell = gs_redo_next(core)) != NULL) {
-        error = gs_cold_ask(core, cell);
+        gs_cold_ask(core, cell);
     }
-    return error != 0 ? error : hand_out(core, &cold->wanted, most, update);
+    hand_out(core, &cold->wanted, most, update);
 }
 
-int gs_cold_step(struct gs_core *core, struct gs_update *update) {
+void gs_cold_step(struct gs_core *core, struct gs_update *update) {
     struct gs_cold *cold = core->cold;
     gs_lost_step(core, update);
     gs_cold_evict(core);
     cold->busy_until_mono_ms = cold->wanted.count > 0 ? core->mono_ms + BUSY_MS : cold->busy_until_mono_ms;
-    int error = hand_out(core, &cold->wanted, GS_COLD_LOADS_MAX, update);
+    hand_out(core, &cold->wanted, GS_COLD_LOADS_MAX, update);
     /* Loads finish in order, and a peer's batches wait for theirs one after another. */
     uint32_t most = core->mono_ms < cold->busy_until_mono_ms ? BACKGROUND_LOADS_IF_BUSY : BACKGROUND_LOADS_MAX;
     if (cold->under_way >= most && cold->under_way < GS_COLD_LOADS_MAX && cold->served_arrivals != cold->arrivals &&
@@ -131,8 +128,8 @@ int gs_cold_step(struct gs_core *core, struct gs_update *update) {
         cold->owed_mono_ms = core->mono_ms + OWED_MS;
     }
     cold->served_arrivals = cold->arrivals;
-    error = error != 0 ? error : hand_out_redo(core, most, update);
-    return error != 0 ? error : hand_out(core, &cold->background, most, update);
+    hand_out_redo(core, most, update);
+    hand_out(core, &cold->background, most, update);
 }
 
 uint64_t gs_cold_deadline(const struct gs_core *core) {
@@ -143,7 +140,7 @@ uint64_t gs_cold_deadline(const struct gs_core *core) {
     return again < retry ? again : retry;
 }
 
-/* The caller owns the result. Returns 0, GS_ENOMEM or GS_ECORRUPT. */
+/* The caller owns the result. Returns 0 or GS_ECORRUPT. */
 static int take_decoded(const struct gs_core_loaded *item, struct gs_aggregate **ret_aggregate) {
     if (item->decoded != NULL && *item->decoded != NULL) {
         *ret_aggregate = *item->decoded;
@@ -151,7 +148,7 @@ static int take_decoded(const struct gs_core_loaded *item, struct gs_aggregate *
         return 0;
     }
     const int error = gs_aggregate_decode(item->state.bytes, item->state.length, NULL, ret_aggregate);
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? 0 : GS_ECORRUPT;
 }
 
 /* Installs a loaded state. A state that was rebuilt from the log needs a new checkpoint. */
@@ -161,9 +158,7 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
     if (error != 0) {
         return error;
     }
-    if (gs_cell_warm_up(cell, aggregate) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_cell_warm_up(cell, aggregate);
     cell->warm->kept_bytes = (uint32_t)item->state.length;
     cell->warm->loaded_mono_ms = core->mono_ms;
     cell->is_passing = !cell->has_redo_list;
@@ -182,10 +177,12 @@ static int warm(struct gs_core *core, struct gs_cell *cell, const struct gs_core
         gs_keep_touch_repaired(core, cell);
     }
     gs_cold_follow(core, cell);
-    if (gs_timers_loaded(core, cell) != 0) {
+    gs_timers_loaded(core, cell);
+    if (gs_expiry_review(core, cell) != 0) {
         return GS_ENOMEM;
     }
-    return gs_expiry_review(core, cell) != 0 ? GS_ENOMEM : gs_indexes_loaded(core, cell);
+    gs_indexes_loaded(core, cell);
+    return 0;
 }
 
 int gs_cold_read(const struct gs_core *core, const struct gs_cell *cell, struct gs_aggregate **ret_aggregate) {
@@ -243,12 +240,12 @@ void gs_cold_retry_in(struct gs_core *core, uint64_t ms) {
 }
 
 /* If the cell is cold, requests its state and sets `*missing` to it. `cell` may be NULL. */
-static int require_cell(struct gs_core *core, struct gs_cell *cell, const struct gs_cell **missing) {
+static void require_cell(struct gs_core *core, struct gs_cell *cell, const struct gs_cell **missing) {
     if (cell == NULL || cell->aggregate != NULL) {
-        return 0;
+        return;
     }
     *missing = cell;
-    return gs_cold_ask(core, cell);
+    gs_cold_ask(core, cell);
 }
 
 /* Returns the home record, which a read also needs, or NULL. */
@@ -256,43 +253,41 @@ static struct gs_cell *home_of(const struct gs_core *core, struct gs_slice type,
     return gs_home_type_find(core, type) != NULL ? gs_home_record(core, type, id) : NULL;
 }
 
-static int require_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_cell *home,
-                             const struct gs_cell **missing) {
-    int error = require_cell(core, home, missing);
-    return error != 0 ? error : require_cell(core, cell, missing);
+static void require_with_home(struct gs_core *core, struct gs_cell *cell, struct gs_cell *home,
+                              const struct gs_cell **missing) {
+    require_cell(core, home, missing);
+    require_cell(core, cell, missing);
 }
 
-static int require_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
+static void require_change(struct gs_core *core, const struct gs_write_change *change, const struct gs_cell **missing) {
     struct gs_cell *home = gs_home_record(core, change->aggregate_type, change->aggregate_id); /* also for grants */
     if (home != NULL && home->aggregate != NULL) {
         gs_cold_use(core, home);
     }
-    return require_with_home(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), home, missing);
+    require_with_home(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), home, missing);
 }
 
 int gs_cold_await_write(struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     const struct gs_cell *missing = NULL;
-    int error = 0;
     for (uint32_t i = command->progress.write.next; i < command->request.write.count; i++) {
         const struct gs_write *write = &command->request.write.writes[i];
-        for (uint32_t j = 0; error == 0 && j < write->change_count; j++) {
-            error = require_change(core, &write->changes[j], &missing);
+        for (uint32_t j = 0; j < write->change_count; j++) {
+            require_change(core, &write->changes[j], &missing);
         }
     }
-    return gs_gate_unless(error, await_cell(command, missing));
+    return await_cell(command, missing);
 }
 
 int gs_cold_await_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
                        uint32_t count) {
     const struct gs_cell *missing = NULL;
-    int error = 0;
-    for (uint32_t i = 0; core->stats.cold > 0 && error == 0 && i < count; i++) {
+    for (uint32_t i = 0; core->stats.cold > 0 && i < count; i++) {
         struct gs_slice type = keys[i].aggregate_type;
         struct gs_slice id = keys[i].aggregate_id;
-        error = require_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
+        require_with_home(core, gs_cell_find(core, type, id), home_of(core, type, id), &missing);
     }
-    return gs_gate_unless(error, await_cell(command, missing));
+    return await_cell(command, missing);
 }
 
 static uint64_t request_bytes_max(const struct gs_core *core) {
@@ -330,12 +325,11 @@ static bool list_named(const struct gs_core *core, const struct gs_command *comm
 int gs_cold_await_gradually(struct gs_core *core, struct gs_command *command) {
     GS_ASSERT(command->limits_loads);
     struct gs_buffer named = {0};
-    const bool has_cold = core->stats.cold > 0 && list_named(core, command, &named) && named.failed == 0;
+    const bool has_cold = core->stats.cold > 0 && list_named(core, command, &named);
     struct gs_cell **cells = (struct gs_cell **)(void *)named.bytes;
     const size_t count = has_cold ? named.length / sizeof *cells : 0;
     const struct gs_cell *missing = NULL;
     uint64_t warm_bytes = 0;
-    int error = named.failed;
     if (count > 1) {
         qsort((void *)cells, count, sizeof *cells, compare_addresses);
     }
@@ -344,12 +338,12 @@ int gs_cold_await_gradually(struct gs_core *core, struct gs_command *command) {
             cells[i]->aggregate != NULL && (i == 0 || cells[i] != cells[i - 1]) ? cells[i]->warm->counted_bytes : 0;
     }
     const bool fits = warm_bytes <= request_bytes_max(core);
-    for (size_t i = 0, asked = 0; fits && error == 0 && i < count && asked < GRADUAL_LOADS_MAX; i++) {
+    for (size_t i = 0, asked = 0; fits && i < count && asked < GRADUAL_LOADS_MAX; i++) {
         asked += cells[i]->aggregate == NULL && (i == 0 || cells[i] != cells[i - 1]) ? 1 : 0;
-        error = require_cell(core, cells[i], &missing);
+        require_cell(core, cells[i], &missing);
     }
     gs_buffer_close(&named);
-    return fits ? gs_gate_unless(error, await_cell(command, missing))
+    return fits ? await_cell(command, missing)
                 : gs_gate_reject(
                       command,
                       gs_problem_set(
@@ -358,21 +352,22 @@ int gs_cold_await_gradually(struct gs_core *core, struct gs_command *command) {
 }
 
 bool gs_cold_holds_keys(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys,
-                        uint32_t count, struct gs_update *update, int *ret_error) {
+                        uint32_t count, struct gs_update *update) {
     int outcome = command->limits_loads ? gs_cold_await_gradually(core, command) : GS_GATE_PASS;
     if (outcome == GS_GATE_REJECT) {
-        *ret_error = gs_update_answer(update, command);
+        gs_update_answer(update, command);
         return true;
     }
-    outcome = outcome == GS_GATE_PASS ? gs_cold_await_keys(core, command, keys, count) : outcome;
-    *ret_error = outcome < 0 ? outcome : 0;
+    if (outcome == GS_GATE_PASS) {
+        (void)gs_cold_await_keys(core, command, keys, count);
+    }
     return hold(core, command, command->wait.missing, update);
 }
 
-bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+bool gs_cold_holds_home(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_HOME);
     const struct gs_cell *missing = NULL;
-    *ret_error = require_cell(core, home_of(core, command->request.home.type, command->request.home.id), &missing);
+    require_cell(core, home_of(core, command->request.home.type, command->request.home.id), &missing);
     return hold(core, command, missing, update);
 }
 
@@ -389,13 +384,12 @@ static bool is_page_full(const struct gs_core *core, const struct page_size *siz
 }
 
 bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const struct gs_list_request *page,
-                        struct gs_slice after, struct gs_update *update, int *ret_error) {
+                        struct gs_slice after, struct gs_update *update) {
     const struct gs_cell *missing = NULL;
     struct gs_order_place place;
     struct page_size size = {0};
-    *ret_error = 0;
     struct gs_table_entry *entry = core->stats.cold > 0 ? gs_order_after(&core->cells.listed, after, &place) : NULL;
-    for (uint32_t i = 0; entry != NULL && i < page->limit && *ret_error == 0; i++) {
+    for (uint32_t i = 0; entry != NULL && i < page->limit; i++) {
         struct gs_cell *cell = (struct gs_cell *)entry;
         struct gs_slice prefix = page->prefix;
         struct gs_slice id = gs_cell_id(cell);
@@ -411,19 +405,18 @@ bool gs_cold_holds_page(struct gs_core *core, struct gs_command *command, const 
         } else {
             size.cold++;
         }
-        *ret_error = require_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
+        require_with_home(core, cell, home_of(core, gs_cell_type(cell), id), &missing);
         entry = gs_order_next(&core->cells.listed, &place);
     }
     return hold(core, command, missing, update);
 }
 
-bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count, int *ret_error) {
+bool gs_cold_has_events(struct gs_core *core, const struct gs_event *events, uint32_t count) {
     const struct gs_cell *missing = NULL;
-    *ret_error = 0;
     for (uint32_t i = 0; core->stats.cold > 0 && i < count; i++) {
-        for (uint32_t j = 0; *ret_error == 0 && j < events[i].change_count; j++) {
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
-            *ret_error = require_cell(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), &missing);
+            require_cell(core, gs_cell_find(core, change->aggregate_type, change->aggregate_id), &missing);
         }
     }
     core->cold->batches_wait = core->cold->batches_wait || missing != NULL;
@@ -455,7 +448,7 @@ static int pass_to_indexes(struct gs_core *core, struct gs_cell *cell, const str
     int error = take_decoded(item, &aggregate);
     if (error == 0) {
         gs_packer_add(&core->cells.packer, aggregate, cell); /* a packed state can only be read in a packer */
-        error = gs_indexes_pass(core, cell, aggregate);
+        gs_indexes_pass(core, cell, aggregate);
     }
     gs_aggregate_free(aggregate);
     return error;

@@ -90,18 +90,12 @@ static bool is_doubtful_after(const struct gs_delta *delta, bool is_doubtful) {
 static struct gs_redo_list *add_list(struct gs_core *core, struct gs_cell *cell) {
     struct gs_redo *redo = &core->cold->redo;
     struct gs_redo_list *list = malloc(sizeof *list);
-    if (list == NULL) {
-        return NULL;
-    }
     *list = (struct gs_redo_list){.entry = {.key = cell->entry.key},
                                   .cell = cell,
                                   .stored_version = cell->version,
                                   .stored_updated = cell->updated};
     redo->position = gs_redo_position(core);
-    if (gs_table_insert(&redo->lists, &list->entry) != 0) {
-        free(list);
-        return NULL;
-    }
+    gs_table_insert(&redo->lists, &list->entry);
     enqueue(redo, list);
     cell->has_redo_list = true;
     return list;
@@ -115,7 +109,7 @@ int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs
         return 0;
     }
     struct gs_redo_list *list = cell->has_redo_list ? find_list(core, cell) : add_list(core, cell);
-    const int error = list != NULL ? gs_delta_list_append(delta, &list->deltas) : GS_ENOMEM;
+    const int error = gs_delta_list_append(delta, &list->deltas);
     if (error != 0) {
         return error;
     }
@@ -162,7 +156,8 @@ struct applying {
 
 static int apply_delta(void *context, const struct gs_delta *delta) {
     const struct applying *applying = context;
-    return gs_packer_apply(applying->packer, applying->cell->aggregate, delta, applying->cell);
+    gs_packer_apply(applying->packer, applying->cell->aggregate, delta, applying->cell);
+    return 0;
 }
 
 /* The state is as it was at the checkpoint's position, because any later change would have needed this load. */
@@ -171,10 +166,10 @@ static int complete_leaf(struct gs_core *core, struct gs_cell *cell) {
     const gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     struct gs_digest_leaf leaf;
     const int error = gs_digest_refresh(core, cell);
-    if (error != 0 || !gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf)) {
-        return error;
+    if (error == 0 && gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf)) {
+        gs_digest_tree_set(tree, &path, cell->entry.key, &leaf.hash);
     }
-    return gs_digest_tree_set(tree, &path, cell->entry.key, &leaf.hash);
+    return error;
 }
 
 /* The state is not recorded as lost, because the next recovery would then discard the checkpoint, which may be the only
@@ -214,11 +209,11 @@ int gs_redo_apply(struct gs_core *core, struct gs_cell *cell) {
     redo->give_up_mono_ms = 0;
     error = error == 0 && redo->lists.count == 0 ? finish(core) : error;
     core->mode.must_reload = core->mode.must_reload || error != 0;
-    if (error != 0 && error != GS_ENOMEM) {
+    if (error != 0) {
         abandon(core);
         return GS_ECORRUPT;
     }
-    return error;
+    return 0;
 }
 
 void gs_redo_note_failed_load(struct gs_core *core, const struct gs_cell *cell, uint64_t retry_mono_ms) {

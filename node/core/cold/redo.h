@@ -40,7 +40,7 @@ struct gs_redo {
  * checkpoint's rows match its manifest. */
 void gs_redo_allow(struct gs_core *core);
 /* Adds a replayed delta to the aggregate's list if possible, and says so in `*ret_is_postponed`. Otherwise the caller
- * must load the state and apply the delta. Returns 0, GS_ENOMEM or an error of the encoding. */
+ * must load the state and apply the delta. Returns 0 or an error of the encoding. */
 int gs_redo_postpone(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                      const struct gs_delta *delta, bool *ret_is_postponed);
 /* Calls `load` for each aggregate whose list may remove its last value. Stops at the first error, and returns it. */
@@ -53,8 +53,8 @@ void gs_redo_describe(const struct gs_core *core, const struct gs_cell *cell, st
 /* Passes each delta of the list to `visit`, and stops at the first result other than 0. Returns that, or GS_ENOMEM. */
 int gs_redo_visit(const struct gs_core *core, const struct gs_cell *cell,
                   int (*visit)(void *context, const struct gs_delta *delta), void *context);
-/* Applies and removes the list of a cell whose stored state has just been attached. Returns 0, GS_ENOMEM or
- * GS_ECORRUPT. After an error, the core must be reloaded, and has recorded that. */
+/* Applies and removes the list of a cell whose stored state has just been attached. Returns 0 or GS_ECORRUPT. After an
+ * error, the core must be reloaded, and has recorded that. */
 int gs_redo_apply(struct gs_core *core, struct gs_cell *cell);
 /* Records that the load of a cell with a list has failed, and pauses the background loads until `retry_mono_ms`. */
 void gs_redo_note_failed_load(struct gs_core *core, const struct gs_cell *cell, uint64_t retry_mono_ms);

@@ -59,7 +59,9 @@ bool gs_scan_repair(struct gs_core *core, struct gs_slice type, struct gs_slice 
         gs_keep_touch_repaired(core, cell);
         core->cold->scan.rebuilt = cell;
         core->cold->scan.keeps = core->cold->keeps;
-        error = cell->erased ? gs_erasure_follow(core, cell) : 0; /* its erasure now waits for the next checkpoint */
+        if (cell->erased) {
+            gs_erasure_follow(core, cell); /* its erasure now waits for the next checkpoint */
+        }
     }
     const struct gs_lost *lost = &core->cold->lost;
     const bool may_heal = lost->cell != NULL && lost->stage < GS_LOST_CONFIRMED && core->config.heals_log &&

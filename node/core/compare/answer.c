@@ -53,7 +53,8 @@ int gs_answer_ask(struct gs_core *core, gs_peer peer, struct gs_compare *ask, st
     if (c == NULL) {
         struct gs_comparison refused = {.peer = peer, .session = ask->session};
         struct gs_compare busy = {.op = GS_COMPARE_END, .end = GS_COMPARE_BUSY};
-        return gs_comparison_send(&refused, &busy, update);
+        gs_comparison_send(&refused, &busy, update);
+        return 0;
     }
     c->theirs = ask->vector;
     ask->vector = (struct gs_vector){0};
@@ -70,16 +71,13 @@ bool gs_answer_confirms_snapshot(const struct gs_core *core, const struct gs_com
     return false;
 }
 
-int gs_answer_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+void gs_answer_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_attestation attestation;
-    int error = gs_digest_attest(core, &c->tree, &c->cut, &attestation);
-    if (error != 0) {
-        return error;
-    }
+    gs_digest_attest(core, &c->tree, &c->cut, &attestation);
     struct gs_compare root = {
         .op = GS_COMPARE_ROOT, .vector = c->vector, .root = attestation.root, .leaves = attestation.count};
     memcpy(root.signature, attestation.signature, sizeof root.signature);
-    return gs_comparison_send(c, &root, update);
+    gs_comparison_send(c, &root, update);
 }
 
 static struct gs_digest_prefix prefix_of(const struct gs_compare_prefix *prefix) {
@@ -88,12 +86,9 @@ static struct gs_digest_prefix prefix_of(const struct gs_compare_prefix *prefix)
     return result;
 }
 
-static int answer_open(struct gs_comparison *c, const struct gs_compare *question, struct gs_update *update) {
+static void answer_open(struct gs_comparison *c, const struct gs_compare *question, struct gs_update *update) {
     struct gs_compare nodes = {.op = GS_COMPARE_NODES, .count = question->count};
     nodes.children = calloc(question->count, sizeof *nodes.children);
-    if (nodes.children == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < question->count; i++) {
         struct gs_digest_entry entries[GS_DIGEST_FANOUT];
         struct gs_digest_prefix prefix = prefix_of(&question->prefixes[i]);
@@ -108,9 +103,8 @@ static int answer_open(struct gs_comparison *c, const struct gs_compare *questio
             memcpy(nodes.children[i].hashes[j], entries[j].hash.bytes, GS_COMPARE_HASH_SIZE);
         }
     }
-    int error = gs_comparison_send(c, &nodes, update);
+    gs_comparison_send(c, &nodes, update);
     free(nodes.children);
-    return error;
 }
 
 struct only {
@@ -124,18 +118,14 @@ static int note_leaf(void *context, const struct gs_digest_leaf *leaf) {
     return ++only->count > 1 ? 1 : 0;
 }
 
-static int send_answer(struct gs_comparison *c, struct gs_update *update) {
+static void send_answer(struct gs_comparison *c, struct gs_update *update) {
     for (uint32_t i = 0; c->answer.states != NULL && i < c->answer.count; i++) {
         const struct gs_buffer *texts = c->texts + 2 * (size_t)i;
-        if (texts[0].failed != 0 || texts[1].failed != 0) {
-            return GS_ENOMEM;
-        }
         c->answer.states[i].name = gs_slice_make(texts[0].bytes, texts[0].length);
         c->answer.states[i].state = gs_slice_make(texts[1].bytes, texts[1].length);
     }
-    int error = gs_comparison_send(c, &c->answer, update);
+    gs_comparison_send(c, &c->answer, update);
     gs_answer_close(c);
-    return error;
 }
 
 static void keep_state(struct gs_comparison *c, uint32_t item, struct gs_slice state) {
@@ -160,12 +150,10 @@ static int collect_state(struct gs_core *core, struct gs_comparison *c, const st
         return gs_compares_rebuild(core, c, GS_REBUILD_STATE, item, only.leaf.name, update);
     }
     struct gs_buffer state = {0};
-    int error = gs_aggregate_encode(memory, GS_ENCODE_FULL, &state);
-    if (error == 0) {
-        keep_state(c, item, gs_slice_make(state.bytes, state.length));
-    }
+    gs_aggregate_encode(memory, GS_ENCODE_FULL, &state);
+    keep_state(c, item, gs_slice_make(state.bytes, state.length));
     gs_buffer_close(&state);
-    return error;
+    return 0;
 }
 
 static int answer_want(struct gs_core *core, struct gs_comparison *c, const struct gs_compare *question,
@@ -174,11 +162,14 @@ static int answer_want(struct gs_core *core, struct gs_comparison *c, const stru
     c->answer = (struct gs_compare){.op = GS_COMPARE_STATES, .count = question->count};
     c->texts = calloc(2 * (size_t)question->count, sizeof *c->texts);
     c->answer.states = calloc(question->count, sizeof *c->answer.states);
-    int error = c->texts == NULL || c->answer.states == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < question->count; i++) {
         error = collect_state(core, c, &question->prefixes[i], i, update);
     }
-    return error != 0 || c->rebuilding > 0 ? error : send_answer(c, update);
+    if (error == 0 && c->rebuilding == 0) {
+        send_answer(c, update);
+    }
+    return error;
 }
 
 static int answer_mend(struct gs_core *core, struct gs_comparison *c, const struct gs_compare *question,
@@ -194,7 +185,10 @@ static int answer_mend(struct gs_core *core, struct gs_comparison *c, const stru
             error = gs_compares_rebuild(core, c, GS_REBUILD_MEND, i, leaf.name, update);
         }
     }
-    return error != 0 || c->rebuilding > 0 ? error : send_answer(c, update);
+    if (error == 0 && c->rebuilding == 0) {
+        send_answer(c, update);
+    }
+    return error;
 }
 
 int gs_answer_question(struct gs_core *core, struct gs_comparison *c, const struct gs_compare *question,
@@ -209,7 +203,7 @@ int gs_answer_question(struct gs_core *core, struct gs_comparison *c, const stru
     int error = 0;
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
     if (question->op == GS_COMPARE_OPEN) {
-        error = answer_open(c, question, update);
+        answer_open(c, question, update);
     } else if (question->op == GS_COMPARE_WANT) {
         error = answer_want(core, c, question, update);
     } else {
@@ -231,5 +225,8 @@ int gs_answer_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
             return gs_compares_rebuild(core, c, GS_REBUILD_MEND, slot->item, name, update);
         }
     }
-    return c->answering && c->rebuilding == 0 ? send_answer(c, update) : 0;
+    if (c->answering && c->rebuilding == 0) {
+        send_answer(c, update);
+    }
+    return 0;
 }

@@ -103,18 +103,14 @@ struct gs_comparison *gs_comparison_begin(struct gs_core *core, gs_peer peer, st
     return c;
 }
 
-int gs_comparison_send(const struct gs_comparison *comparison, struct gs_compare *compare, struct gs_update *update) {
+void gs_comparison_send(const struct gs_comparison *comparison, struct gs_compare *compare, struct gs_update *update) {
     struct gs_buffer body = {0};
     struct gs_buffer message = {0};
     compare->session = comparison->session;
     gs_compare_write(compare, &body);
-    if (body.failed != 0) {
-        gs_buffer_close(&body);
-        return body.failed;
-    }
     gs_message_write_compare(gs_slice_make(body.bytes, body.length), &message);
     gs_buffer_close(&body);
-    return gs_update_send_in(update, comparison->peer, GS_LANE_BULK, &message);
+    gs_update_send_in(update, comparison->peer, GS_LANE_BULK, &message);
 }
 
 int gs_comparison_minimum(const struct gs_vector *a, const struct gs_vector *b, struct gs_vector *ret_cut) {
@@ -177,7 +173,11 @@ static int at_cut(struct gs_core *core, struct gs_comparison *c, struct gs_updat
         }
     }
     c->stage = GS_COMPARING_OPEN;
-    return c->verify != NULL ? gs_verify_at_cut(core, c, update) : gs_answer_root(core, c, update);
+    if (c->verify != NULL) {
+        return gs_verify_at_cut(core, c, update);
+    }
+    gs_answer_root(core, c, update);
+    return 0;
 }
 
 int gs_comparison_cut(struct gs_core *core, struct gs_comparison *comparison, struct gs_update *update) {
@@ -213,12 +213,10 @@ static int reserve_slots(struct gs_compares *compares) {
     if (compares->slot_count >= GS_REBUILDS_MAX) {
         return GS_EOVERLOADED;
     }
-    int error = gs_array_reserve((void **)&compares->slots, &compares->slot_capacity, compares->slot_count,
-                                 sizeof *compares->slots);
-    if (error != 0 || gs_array_reserve((void **)&compares->free_slots, &compares->free_capacity, compares->slot_count,
-                                       sizeof *compares->free_slots) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&compares->slots, &compares->slot_capacity, compares->slot_count,
+                     sizeof *compares->slots);
+    gs_array_reserve((void **)&compares->free_slots, &compares->free_capacity, compares->slot_count,
+                     sizeof *compares->free_slots);
     compares->free_slots[compares->free_count++] = compares->slot_count++;
     return 0;
 }
@@ -243,8 +241,8 @@ static struct gs_cell *find_cell(const struct gs_core *core, struct gs_slice nam
     return gs_name_split(name, &type, &id) ? gs_cell_find(core, type, id) : NULL;
 }
 
-int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison, struct gs_rebuild_slot *slot,
-                         struct gs_update *update) {
+void gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison, struct gs_rebuild_slot *slot,
+                          struct gs_update *update) {
     struct gs_compares *compares = core->compares;
     struct gs_core_rebuild rebuild = {.from_log = slot->use == GS_REBUILD_JUDGE || slot->use == GS_REBUILD_MEND,
                                       .has_cut = slot->use != GS_REBUILD_MEND,
@@ -259,10 +257,9 @@ int gs_compares_ask_slot(struct gs_core *core, struct gs_comparison *comparison,
     if (slot->use == GS_REBUILD_GIVE) {
         rebuild.kept_version = find_unchanged_version(core, comparison, slot->name);
     }
-    int error = gs_update_rebuild(update, &rebuild);
+    gs_update_rebuild(update, &rebuild);
     slot->stored_group = core->log.stored_group;
-    slot->number = error == 0 ? rebuild.number : 0;
-    return error;
+    slot->number = rebuild.number;
 }
 
 int gs_compares_rebuild(struct gs_core *core, struct gs_comparison *comparison, enum gs_rebuild_use use, uint32_t item,
@@ -275,30 +272,29 @@ int gs_compares_rebuild(struct gs_core *core, struct gs_comparison *comparison, 
     struct gs_rebuild_slot *slot = &compares->slots[compares->free_slots[compares->free_count - 1]];
     *slot = (struct gs_rebuild_slot){.use = use, .comparison = comparison->id, .item = item};
     memcpy(slot->name, name.bytes, name.length);
-    error = gs_compares_ask_slot(core, comparison, slot, update);
-    if (error == 0) {
-        compares->free_count--;
-        comparison->rebuilding++;
-    }
-    return error;
+    gs_compares_ask_slot(core, comparison, slot, update);
+    compares->free_count--;
+    comparison->rebuilding++;
+    return 0;
 }
 
 int gs_rebuilt_hash(const struct gs_comparison *c, struct gs_slice name, struct gs_slice state, gs_hash *ret_hash) {
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode(state.bytes, state.length, NULL, &aggregate);
     if (error == 0) {
-        error = gs_digest_leaf_of(&c->tree, name, aggregate, ret_hash);
+        gs_digest_leaf_of(&c->tree, name, aggregate, ret_hash);
     }
     gs_aggregate_free(aggregate);
     return error;
 }
 
-static int rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs_slice name,
-                        const struct gs_core_event *event) {
+static void rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs_slice name,
+                         const struct gs_core_event *event) {
     gs_digest_path path = gs_digest_path_of(c->tree.key, name);
     gs_hash hash;
     if (event->rebuilt.error == 0 && event->rebuilt.version == 0) {
-        return gs_digest_tree_remove(&c->tree, &path);
+        gs_digest_tree_remove(&c->tree, &path);
+        return;
     }
     int error = event->rebuilt.error;
     if (error == 0 && event->rebuilt.leaf != NULL) {
@@ -306,36 +302,35 @@ static int rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct gs
     } else if (error == 0) {
         error = gs_rebuilt_hash(c, name, event->rebuilt.state, &hash);
     }
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     c->rebuild_error = error != 0 ? error : c->rebuild_error;
     const struct gs_cell *cell = error == 0 ? find_cell(core, name) : NULL;
     if (cell != NULL && cell->erased && precedes_erasure(core, c, cell) && gs_erasure_is_leaf(core, cell, &hash)) {
         c->rebuild_error = GS_EERASED; /* its values are gone, and a different root would discredit the sender */
     }
-    return cell == NULL ? 0 : gs_digest_tree_set(&c->tree, &path, cell->entry.key, &hash);
+    if (cell != NULL) {
+        gs_digest_tree_set(&c->tree, &path, cell->entry.key, &hash);
+    }
 }
 
 /* Why a comparison cannot go on, to whoever is at its other end. */
 int gs_comparison_fail(struct gs_core *core, struct gs_comparison *c, enum gs_compare_end end, const char *reason,
                        struct gs_update *update) {
     struct gs_compare over = {.op = GS_COMPARE_END, .end = end};
-    int error = gs_comparison_send(c, &over, update);
-    if (error == 0 && c->verify != NULL) {
+    gs_comparison_send(c, &over, update);
+    if (c->verify != NULL) {
         return gs_verify_failed(core, c, reason, update);
     }
     gs_comparison_end(core, c);
-    return error;
+    return 0;
 }
 
 static int use_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
                        const struct gs_core_event *event, struct gs_update *update) {
     struct gs_slice name = gs_slice_make(slot->name, strlen(slot->name));
     if (slot->use == GS_REBUILD_CUT) {
-        int error = rebuilt_leaf(core, c, name, event);
-        if (error != 0 || c->rebuilding > 0) {
-            return error;
+        rebuilt_leaf(core, c, name, event);
+        if (c->rebuilding > 0) {
+            return 0;
         }
         return c->rebuild_error == 0
                    ? at_cut(core, c, update)
@@ -400,20 +395,19 @@ static int got_tree(struct gs_core *core, struct gs_comparison *c, const struct 
         return 0; /* it came after that tree was sealed: the next one is its */
     }
     gs_digest_tree_share(&c->tree, tree);
-    int error = gs_vector_copy(&c->vector, &core->log.stored);
-    if (error != 0) {
-        return error;
-    }
+    gs_vector_copy(&c->vector, &core->log.stored);
     if (c->giving != NULL) {
-        return gs_giving_root(core, c, update);
+        gs_giving_root(core, c, update);
+        return 0;
     }
     if (c->verify != NULL) {
         struct gs_compare ask = {.op = GS_COMPARE_ASK, .vector = c->vector, .fresh = c->fresh};
         c->stage = GS_COMPARING_ASKED;
         c->deadline_mono_ms = core->mono_ms + GS_COMPARE_ANSWER_MS;
-        return gs_comparison_send(c, &ask, update);
+        gs_comparison_send(c, &ask, update);
+        return 0;
     }
-    error = gs_comparison_cut(core, c, update);
+    int error = gs_comparison_cut(core, c, update);
     if (error == GS_ECHAIN || error == GS_EOVERLOADED) {
         error = gs_comparison_fail(core, c, error == GS_ECHAIN ? GS_COMPARE_DAMAGED : GS_COMPARE_FAR, "", update);
     }
@@ -447,8 +441,8 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
         return error == GS_EBUSY ? 0 : error;
     }
     gs_digest_note_comparisons_served(core);
-    error = gs_givings_sealed(core, &tree);
-    error = error != 0 ? error : gs_compares_take(core, &tree, update);
+    gs_givings_sealed(core, &tree);
+    error = gs_compares_take(core, &tree, update);
     gs_digest_tree_close(&tree);
     return error;
 }
@@ -507,12 +501,10 @@ int gs_compares_message(struct gs_core *core, struct gs_peer_state *peer, const 
                         struct gs_update *update) {
     struct gs_compare compare;
     int error = gs_compare_decode(message->compare, &compare);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     if (error != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     error = dispatch(core, peer, &compare, update);
     gs_compare_close(&compare);
@@ -532,7 +524,7 @@ void gs_compares_peer_down(struct gs_core *core, gs_peer peer) {
     }
 }
 
-int gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update) {
+void gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update) {
     struct gs_compares *compares = core->compares;
     for (uint32_t i = 0; i < compares->slot_count; i++) {
         struct gs_rebuild_slot *slot = &compares->slots[i];
@@ -541,14 +533,12 @@ int gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update) {
             continue;
         }
         slot->waits = false;
-        int error = c != NULL ? gs_compares_ask_slot(core, c, slot, update) : 0;
+        if (c != NULL) {
+            gs_compares_ask_slot(core, c, slot, update);
+        }
         if (c == NULL) {
             slot->number = 0;
             compares->free_slots[compares->free_count++] = i;
         }
-        if (error != 0) {
-            return error;
-        }
     }
-    return 0;
 }

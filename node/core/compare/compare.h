@@ -106,12 +106,12 @@ void gs_compares_peer_down(struct gs_core *core, gs_peer peer);
 /* The tree was taken at core->log.stored. */
 int gs_compares_take(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_update *update);
 
-/* For verify.c. A session that asks `peer`; it goes on at the next tick. NULL: GS_COMPARES_MAX, or no memory. */
+/* For verify.c. A session that asks `peer`; it goes on at the next tick. NULL: GS_COMPARES_MAX. */
 struct gs_comparison *gs_comparison_begin(struct gs_core *core, gs_peer peer, struct gs_verify *verify, bool fresh);
 struct gs_comparison *gs_comparison_find(struct gs_core *core, uint64_t id);
 void gs_comparison_end(struct gs_core *core, struct gs_comparison *comparison);
 /* Sends what is filled in of `compare`, but for the session. */
-int gs_comparison_send(const struct gs_comparison *comparison, struct gs_compare *compare, struct gs_update *update);
+void gs_comparison_send(const struct gs_comparison *comparison, struct gs_compare *compare, struct gs_update *update);
 /* The pointwise minimum; `ret_cut` is zeroed or reused. GS_ECHAIN: the histories differ. */
 int gs_comparison_minimum(const struct gs_vector *a, const struct gs_vector *b, struct gs_vector *ret_cut);
 /* Brings the tree to the cut with `theirs`. GS_ECHAIN: the histories differ; GS_EOVERLOADED: too far apart. When it is
@@ -129,7 +129,7 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
 
 /* Returns the comparison in one of the GS_COMPARES_MAX slots, or NULL. */
 struct gs_comparison *gs_compares_at(const struct gs_core *core, int index);
-/* Requests again each rebuild that waited for a repair of the log. Returns 0 or a failure of the core. */
-int gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update);
+/* Requests again each rebuild that waited for a repair of the log. */
+void gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -109,32 +109,28 @@ static void walk_values(struct walk *walk, struct gs_slice ours, struct gs_slice
     }
 }
 
-static int write_value(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
-    return aggregate == NULL ? 0 : gs_aggregate_write_value(aggregate, out);
+static void write_value(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
+    if (aggregate != NULL) {
+        gs_aggregate_write_value(aggregate, out);
+    }
 }
 
-int gs_field_diff(const struct gs_aggregate *ours, const struct gs_aggregate *theirs, uint32_t max,
-                  struct gs_buffer *out) {
+void gs_field_diff(const struct gs_aggregate *ours, const struct gs_aggregate *theirs, uint32_t max,
+                   struct gs_buffer *out) {
     struct gs_buffer a = {0};
     struct gs_buffer b = {0};
     struct walk walk = {.out = out, .left = max};
-    int error = write_value(ours, &a);
-    if (error == 0) {
-        error = write_value(theirs, &b);
+    write_value(ours, &a);
+    write_value(theirs, &b);
+    struct gs_slice left = gs_slice_make(a.bytes, a.length);
+    struct gs_slice right = gs_slice_make(b.bytes, b.length);
+    gs_json_array(out, NULL);
+    walk_values(&walk, left, right);
+    if (!walk.any) {
+        walk.path_length = 0;
+        show(&walk, (struct gs_slice){0}, (struct gs_slice){0});
     }
-    if (error == 0) {
-        struct gs_slice left = gs_slice_make(a.bytes, a.length);
-        struct gs_slice right = gs_slice_make(b.bytes, b.length);
-        gs_json_array(out, NULL);
-        walk_values(&walk, left, right);
-        if (!walk.any) {
-            walk.path_length = 0;
-            show(&walk, (struct gs_slice){0}, (struct gs_slice){0});
-        }
-        gs_json_end_array(out);
-        error = out->failed;
-    }
+    gs_json_end_array(out);
     gs_buffer_close(&a);
     gs_buffer_close(&b);
-    return error;
 }

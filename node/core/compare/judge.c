@@ -26,8 +26,8 @@ void gs_verify_note_repaired(struct gs_verify *verify, const char *name) {
     }
 }
 
-static int find_fault(const struct gs_comparison *c, const struct gs_verify_item *item,
-                      const struct gs_core_event *event, uint32_t *ret_fault) {
+static void find_fault(const struct gs_comparison *c, const struct gs_verify_item *item,
+                       const struct gs_core_event *event, uint32_t *ret_fault) {
     struct gs_slice name = gs_slice_make(item->name, strlen(item->name));
     bool made = event->rebuilt.version > 0;
     gs_hash log = {{0}};
@@ -37,18 +37,17 @@ static int find_fault(const struct gs_comparison *c, const struct gs_verify_item
     }
     if (error != 0) {
         *ret_fault = GS_FAULT_LOG;
-        return error == GS_ENOMEM ? error : 0;
+        return;
     }
     bool ours = item->here == made && (!made || same(&item->ours, &log, GS_HASH_SIZE));
     bool theirs = item->there == made &&
                   (!made || same(&item->theirs, &log, item->there_in_full ? GS_HASH_SIZE : GS_COMPARE_HASH_SIZE));
     *ret_fault = (ours ? 0 : GS_FAULT_LOCAL) | (theirs ? 0 : GS_FAULT_REMOTE);
-    return 0;
 }
 
 /* What differs between what we have (or, where memory went on, should have) and what the peer has. */
-static int describe(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item,
-                    const struct gs_core_event *event, struct gs_buffer *out) {
+static void describe(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item,
+                     const struct gs_core_event *event, struct gs_buffer *out) {
     struct gs_slice name = gs_slice_make(item->name, strlen(item->name));
     gs_digest_path path = gs_digest_path_of(c->tree.key, name);
     struct gs_digest_leaf leaf;
@@ -66,32 +65,25 @@ static int describe(struct gs_core *core, const struct gs_comparison *c, const s
     }
     /* A report does not need the scope admin, so it must not quote the source of an action, a seed or a reason. */
     const bool is_secret = gs_type_is_confidential(gs_slice_make(item->name, strcspn(item->name, "/")));
-    if ((error == 0 && !is_secret) || error == GS_ENOMEM) {
-        error = error == 0 ? gs_field_diff(ours, theirs, FIELDS_SHOWN, out) : error;
+    if (error == 0 && !is_secret) {
+        gs_field_diff(ours, theirs, FIELDS_SHOWN, out);
     } else {
         gs_buffer_text(out, "[]");
-        error = 0;
     }
     gs_aggregate_free(rebuilt);
     gs_aggregate_free(theirs);
-    return error;
 }
 
-static int note_mends(struct gs_verify *verify, const char *name, uint32_t fault) {
+static void note_mends(struct gs_verify *verify, const char *name, uint32_t fault) {
     for (uint32_t side = GS_FAULT_LOCAL; side <= GS_FAULT_REMOTE; side <<= 1) {
         if ((fault & side) == 0) {
             continue;
         }
-        int error = gs_array_reserve((void **)&verify->mends, &verify->mend_capacity, verify->mend_count,
-                                     sizeof *verify->mends);
-        if (error != 0) {
-            return error;
-        }
+        gs_array_reserve((void **)&verify->mends, &verify->mend_capacity, verify->mend_count, sizeof *verify->mends);
         struct gs_verify_mend *mend = &verify->mends[verify->mend_count++];
         *mend = (struct gs_verify_mend){.ours = side == GS_FAULT_LOCAL};
         memcpy(mend->name, name, sizeof mend->name);
     }
-    return 0;
 }
 
 /* An erasure can take effect ahead of the cut, on either side. The other side then receives it with later events. */
@@ -110,29 +102,29 @@ static bool is_erased_ahead(struct gs_core *core, const struct gs_comparison *c,
     return erased;
 }
 
-int gs_verify_judge(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item,
-                    const struct gs_core_event *event) {
+void gs_verify_judge(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item,
+                     const struct gs_core_event *event) {
     struct gs_verify *verify = c->verify;
     uint32_t fault = 0;
     if (is_erased_ahead(core, c, item)) {
         verify->erased++;
-        return 0;
+        return;
     }
-    int error = find_fault(c, item, event, &fault);
-    if (error != 0 || fault == 0) {
-        return error; /* a few bytes of hash that differed by where they were cut */
+    find_fault(c, item, event, &fault);
+    if (fault == 0) {
+        return; /* a few bytes of hash that differed by where they were cut */
     }
     verify->differing++;
     core->stats.verify_differing++;
-    if (error == 0 && verify->difference_count < GS_VERIFY_SHOWN) {
-        error = gs_array_reserve((void **)&verify->differences, &verify->difference_capacity, verify->difference_count,
-                                 sizeof *verify->differences);
-        if (error == 0) {
-            struct gs_difference *difference = &verify->differences[verify->difference_count++];
-            *difference = (struct gs_difference){.fault = fault};
-            memcpy(difference->name, item->name, sizeof difference->name);
-            error = describe(core, c, item, event, &difference->fields);
-        }
+    if (verify->difference_count < GS_VERIFY_SHOWN) {
+        gs_array_reserve((void **)&verify->differences, &verify->difference_capacity, verify->difference_count,
+                         sizeof *verify->differences);
+        struct gs_difference *difference = &verify->differences[verify->difference_count++];
+        *difference = (struct gs_difference){.fault = fault};
+        memcpy(difference->name, item->name, sizeof difference->name);
+        describe(core, c, item, event, &difference->fields);
     }
-    return error == 0 && verify->mend ? note_mends(verify, item->name, fault) : error;
+    if (verify->mend) {
+        note_mends(verify, item->name, fault);
+    }
 }

@@ -13,27 +13,24 @@
 #include <string.h>
 
 /* The hash of what the cell holds; of a cold one, that of what it held. */
-static int hash_cell(const struct gs_core *core, const struct gs_cell *cell, gs_hash *ret_hash) {
+static void hash_cell(const struct gs_core *core, const struct gs_cell *cell, gs_hash *ret_hash) {
     if (cell->aggregate != NULL) {
-        return gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, cell->aggregate, ret_hash);
+        gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, cell->aggregate, ret_hash);
+        return;
     }
     struct gs_digest_leaf leaf = {.hash = {{0}}};
     gs_digest_path path = gs_digest_path_of(gs_digest_flushed_tree(core)->key, cell->entry.key);
     (void)gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf);
     *ret_hash = leaf.hash;
-    return 0;
 }
 
 /* True if both have the same canonical form. */
-static int compare(const struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *other,
-                   bool *ret_equal) {
+static void compare(const struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *other,
+                    bool *ret_equal) {
     gs_hash a, b;
-    int error = hash_cell(core, cell, &a);
-    if (error == 0) {
-        error = gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, other, &b);
-    }
-    *ret_equal = error == 0 && memcmp(a.bytes, b.bytes, GS_HASH_SIZE) == 0;
-    return error;
+    hash_cell(core, cell, &a);
+    gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, other, &b);
+    *ret_equal = memcmp(a.bytes, b.bytes, GS_HASH_SIZE) == 0;
 }
 
 enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot, const struct gs_core_event *event,
@@ -63,10 +60,11 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
         return GS_MENDED_FAILED;
     }
     cell = cell != NULL ? cell : gs_cell_get(core, type, id);
-    if (cell == NULL || compare(core, cell, aggregate, &equal) != 0) {
+    if (cell == NULL) {
         gs_aggregate_free(aggregate);
         return GS_MENDED_FAILED;
     }
+    compare(core, cell, aggregate, &equal);
     if (equal && cell->version == version) {
         gs_aggregate_free(aggregate);
         return GS_MENDED_WAS_RIGHT;
@@ -76,6 +74,8 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
     int error = gs_cell_replace(core, cell, aggregate, version, update);
     gs_keep_flush(core);
     gs_held_revalidate(core);
-    error = error != 0 ? error : gs_update_repaired(update, name);
+    if (error == 0) {
+        gs_update_repaired(update, name);
+    }
     return error == 0 ? GS_MENDED_REPAIRED : GS_MENDED_FAILED;
 }

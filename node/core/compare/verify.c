@@ -80,11 +80,10 @@ int gs_verify_cancel(struct gs_core *core, struct gs_verify *verify, struct gs_u
     return gs_comparison_fail(core, c, GS_COMPARE_DONE, "cancelled", update);
 }
 
-static int finish(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+static void finish(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_compare end = {.op = GS_COMPARE_END, .end = GS_COMPARE_DONE};
-    int error = gs_comparison_send(c, &end, update);
+    gs_comparison_send(c, &end, update);
     over(core, c, c->verify, GS_VERIFY_DONE);
-    return error;
 }
 
 /* What a peer has said does not fit what it said before: it is named, and this is over. */
@@ -104,17 +103,15 @@ int gs_verify_at_cut(struct gs_core *core, struct gs_comparison *c, struct gs_up
     verify->has_roots = true;
     verify->equal = memcmp(verify->ours.bytes, verify->theirs.bytes, GS_HASH_SIZE) == 0;
     verify->ranges++;
-    int error = gs_vector_copy(&verify->cut, &c->cut);
+    gs_vector_copy(&verify->cut, &c->cut);
     /* Only the leaves can show whether an erasure beyond the cut explains the difference. */
     verify->drill = verify->drill || !gs_erasures_are_within(core, &c->cut) ||
                     (gs_erasures_exist(core) && !gs_vector_covers(&c->cut, &c->theirs));
-    if (error != 0 || verify->equal || !verify->drill) {
-        return error != 0 ? error : finish(core, c, update);
+    if (verify->equal || !verify->drill) {
+        finish(core, c, update);
+        return 0;
     }
     verify->frontier = calloc(1, sizeof *verify->frontier);
-    if (verify->frontier == NULL) {
-        return GS_ENOMEM;
-    }
     verify->frontier_count = verify->frontier_capacity = 1;
     verify->phase = GS_VERIFY_DESCEND;
     return go_on(core, c, update);
@@ -151,16 +148,12 @@ static int take_root(struct gs_core *core, struct gs_comparison *c, struct gs_co
                : error;
 }
 
-static int push_want(struct gs_verify *verify, const struct gs_digest_prefix *prefix,
-                     const uint8_t hash[GS_COMPARE_HASH_SIZE]) {
-    int error =
-        gs_array_reserve((void **)&verify->wants, &verify->want_capacity, verify->want_count, sizeof *verify->wants);
-    if (error == 0) {
-        struct gs_verify_want *want = &verify->wants[verify->want_count++];
-        want->prefix = *prefix;
-        memcpy(want->hash, hash, GS_COMPARE_HASH_SIZE);
-    }
-    return error;
+static void push_want(struct gs_verify *verify, const struct gs_digest_prefix *prefix,
+                      const uint8_t hash[GS_COMPARE_HASH_SIZE]) {
+    gs_array_reserve((void **)&verify->wants, &verify->want_capacity, verify->want_count, sizeof *verify->wants);
+    struct gs_verify_want *want = &verify->wants[verify->want_count++];
+    want->prefix = *prefix;
+    memcpy(want->hash, hash, GS_COMPARE_HASH_SIZE);
 }
 
 struct below {
@@ -178,12 +171,10 @@ static int push_missing(void *context, const struct gs_digest_leaf *leaf) {
         (below->hash != NULL && memcmp(below->hash, leaf->hash.bytes, GS_COMPARE_HASH_SIZE) == 0)) {
         return 0;
     }
-    int error = gs_array_reserve((void **)&verify->missing, &verify->missing_capacity, verify->missing_count,
-                                 sizeof *verify->missing);
-    if (error == 0) {
-        verify->missing[verify->missing_count++] = leaf->path;
-    }
-    return error;
+    gs_array_reserve((void **)&verify->missing, &verify->missing_capacity, verify->missing_count,
+                     sizeof *verify->missing);
+    verify->missing[verify->missing_count++] = leaf->path;
+    return 0;
 }
 
 static int look_for(void *context, const struct gs_digest_leaf *leaf) {
@@ -198,8 +189,11 @@ static int compare_leaf(struct gs_comparison *c, const struct gs_digest_prefix *
     struct below below = {.verify = c->verify, .hash = hash};
     c->verify->claimed++;
     (void)gs_digest_tree_visit(&c->tree, prefix, look_for, &below);
-    return below.found ? gs_digest_tree_visit(&c->tree, prefix, push_missing, &below)
-                       : push_want(c->verify, prefix, hash);
+    if (below.found) {
+        return gs_digest_tree_visit(&c->tree, prefix, push_missing, &below);
+    }
+    push_want(c->verify, prefix, hash);
+    return 0;
 }
 
 static int compare_inner(struct gs_comparison *c, const struct gs_digest_entry *ours,
@@ -211,12 +205,10 @@ static int compare_inner(struct gs_comparison *c, const struct gs_digest_entry *
     if (prefix->depth >= GS_DIGEST_DEPTH_MAX || verify->frontier_count >= FRONTIER_MAX) {
         return GS_EFORMAT;
     }
-    int error = gs_array_reserve((void **)&verify->frontier, &verify->frontier_capacity, verify->frontier_count,
-                                 sizeof *verify->frontier);
-    if (error == 0) {
-        verify->frontier[verify->frontier_count++] = *prefix;
-    }
-    return error;
+    gs_array_reserve((void **)&verify->frontier, &verify->frontier_capacity, verify->frontier_count,
+                     sizeof *verify->frontier);
+    verify->frontier[verify->frontier_count++] = *prefix;
+    return 0;
 }
 
 static int compare_children(struct gs_comparison *c, const struct gs_digest_prefix *prefix,
@@ -300,8 +292,7 @@ static int examine(struct gs_core *core, struct gs_comparison *c, struct gs_slic
     gs_buffer_append(&item->state, state.bytes, state.length);
     verify->item_count++;
     verify->items_left++;
-    int error = item->state.failed;
-    return error != 0 ? error : gs_compares_rebuild(core, c, GS_REBUILD_JUDGE, verify->item_count - 1, name, update);
+    return gs_compares_rebuild(core, c, GS_REBUILD_JUDGE, verify->item_count - 1, name, update);
 }
 
 static bool has_prefix(const gs_digest_path *path, const struct gs_digest_prefix *prefix) {
@@ -329,7 +320,7 @@ static int take_state(struct gs_core *core, struct gs_comparison *c, const struc
     if (state->state.length > 0) {
         int error = gs_rebuilt_hash(c, state->name, state->state, &hash);
         if (error != 0) {
-            return error == GS_ENOMEM ? error : GS_EFORMAT;
+            return GS_EFORMAT;
         }
         if (memcmp(hash.bytes, want->hash, GS_COMPARE_HASH_SIZE) != 0) {
             return GS_EFORMAT;
@@ -401,7 +392,7 @@ int gs_verify_answer(struct gs_core *core, struct gs_comparison *c, struct gs_co
     }
 }
 
-static int ask_open(struct gs_comparison *c, struct gs_update *update) {
+static void ask_open(struct gs_comparison *c, struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     struct gs_compare_prefix prefixes[GS_COMPARE_OPEN_MAX];
     struct gs_compare open = {.op = GS_COMPARE_OPEN, .prefixes = prefixes};
@@ -411,10 +402,10 @@ static int ask_open(struct gs_comparison *c, struct gs_update *update) {
         memcpy(prefixes[open.count++].path, prefix->path.bytes, GS_COMPARE_PATH_SIZE);
     }
     verify->opening = open.count;
-    return gs_comparison_send(c, &open, update);
+    gs_comparison_send(c, &open, update);
 }
 
-static int ask_want(struct gs_comparison *c, struct gs_update *update) {
+static void ask_want(struct gs_comparison *c, struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     struct gs_compare_prefix prefixes[GS_COMPARE_WANT_MAX];
     struct gs_compare want = {.op = GS_COMPARE_WANT, .prefixes = prefixes};
@@ -424,7 +415,7 @@ static int ask_want(struct gs_comparison *c, struct gs_update *update) {
         memcpy(prefixes[want.count++].path, prefix->path.bytes, GS_COMPARE_PATH_SIZE);
     }
     verify->wanting = want.count;
-    return gs_comparison_send(c, &want, update);
+    gs_comparison_send(c, &want, update);
 }
 
 static int examine_missing(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
@@ -446,7 +437,8 @@ static int end_examination(struct gs_core *core, struct gs_comparison *c, struct
         return contradicts(core, c, "the root hashes differ, but no aggregate does", update);
     }
     if (!verify->mend) {
-        return finish(core, c, update);
+        finish(core, c, update);
+        return 0;
     }
     verify->phase = GS_VERIFY_MEND_OURS;
     return go_on(core, c, update);
@@ -470,7 +462,7 @@ static int mend_ours(struct gs_core *core, struct gs_comparison *c, struct gs_up
     return go_on(core, c, update);
 }
 
-static int mend_theirs(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+static void mend_theirs(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     struct gs_compare_prefix prefixes[GS_COMPARE_OPEN_MAX];
     struct gs_compare mend = {.op = GS_COMPARE_MEND, .prefixes = prefixes};
@@ -484,26 +476,36 @@ static int mend_theirs(struct gs_core *core, struct gs_comparison *c, struct gs_
         }
     }
     verify->mending_count = mend.count;
-    return mend.count > 0 ? gs_comparison_send(c, &mend, update) : finish(core, c, update);
+    if (mend.count > 0) {
+        gs_comparison_send(c, &mend, update);
+        return;
+    }
+    finish(core, c, update);
 }
 
 static int go_on(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_verify *verify = c->verify;
     if (verify->phase == GS_VERIFY_DESCEND) {
         if (verify->opened < verify->frontier_count) {
-            return ask_open(c, update);
+            ask_open(c, update);
+            return 0;
         }
         verify->phase = GS_VERIFY_EXAMINE;
     }
     if (verify->phase == GS_VERIFY_EXAMINE) {
         close_items(verify);
         if (verify->wanted < verify->want_count) {
-            return ask_want(c, update);
+            ask_want(c, update);
+            return 0;
         }
         return verify->missed < verify->missing_count ? examine_missing(core, c, update)
                                                       : end_examination(core, c, update);
     }
-    return verify->phase == GS_VERIFY_MEND_OURS ? mend_ours(core, c, update) : mend_theirs(core, c, update);
+    if (verify->phase == GS_VERIFY_MEND_OURS) {
+        return mend_ours(core, c, update);
+    }
+    mend_theirs(core, c, update);
+    return 0;
 }
 
 static int mended_ours(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
@@ -530,9 +532,9 @@ int gs_verify_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
     if (slot->item >= verify->item_count) {
         return 0;
     }
-    int error = gs_verify_judge(core, c, &verify->items[slot->item], event);
+    gs_verify_judge(core, c, &verify->items[slot->item], event);
     verify->items_left--;
-    return error != 0 || verify->items_left > 0 ? error : go_on(core, c, update);
+    return verify->items_left > 0 ? 0 : go_on(core, c, update);
 }
 
 uint32_t gs_verify_percent(const struct gs_verify *verify) {

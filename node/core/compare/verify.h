@@ -100,8 +100,8 @@ void gs_verify_close(struct gs_verify *verify);
 uint32_t gs_verify_percent(const struct gs_verify *verify);
 
 /* Appends the fields in which two states differ, at most `max`, as a JSON array. Either may be NULL: it has none. Equal
- * values with different histories are one entry with the path "". 0 or GS_ENOMEM. */
-int gs_field_diff(const struct gs_aggregate *ours, const struct gs_aggregate *theirs, uint32_t max,
-                  struct gs_buffer *out);
+ * values with different histories are one entry with the path "". */
+void gs_field_diff(const struct gs_aggregate *ours, const struct gs_aggregate *theirs, uint32_t max,
+                   struct gs_buffer *out);
 
 #endif

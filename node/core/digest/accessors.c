@@ -17,9 +17,9 @@ void gs_digest_note_comparisons_served(struct gs_core *core) {
     core->digest->wanted = core->stats.waiting[GS_WAIT_DIGEST] > 0;
 }
 
-int gs_digest_note_heads_restored(struct gs_core *core) {
+void gs_digest_note_heads_restored(struct gs_core *core) {
     GS_ASSERT(core->mode.recovering);
-    return gs_vector_copy(&core->digest->forgot, &core->origins.applied);
+    gs_vector_copy(&core->digest->forgot, &core->origins.applied);
 }
 
 void gs_digest_note_states_restored(struct gs_core *core) {

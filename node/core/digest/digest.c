@@ -165,51 +165,55 @@ int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool ow
     return error;
 }
 
-int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
-                      gs_hash *ret_hash) {
+void gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
+                       gs_hash *ret_hash) {
     GS_LOCAL_MEMORY(local, 32768);
     struct gs_buffer bytes = {.memory = &local.memory};
-    int error = tree->is_whole ? gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes)
-                               : gs_aggregate_fingerprint(aggregate, &bytes);
-    if (error == 0) {
-        gs_digest_leaf_hash(tree->key, name, gs_slice_make(bytes.bytes, bytes.length), ret_hash);
+    if (tree->is_whole) {
+        gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &bytes);
+    } else {
+        gs_aggregate_fingerprint(aggregate, &bytes);
     }
+    gs_digest_leaf_hash(tree->key, name, gs_slice_make(bytes.bytes, bytes.length), ret_hash);
     gs_buffer_close(&bytes);
-    return error;
 }
 
 int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
                         gs_hash *ret_hash) {
     int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
     if (error == 0 && gs_aggregate_has_parts(cell->aggregate)) {
-        error = gs_fingerprinted_add(core, cell);
+        gs_fingerprinted_add(core, cell);
     }
-    return error != 0 ? error : gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
+    if (error == 0) {
+        gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
+    }
+    return error;
 }
 
-int gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
+void gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
     struct gs_digest *digest = core->digest;
-    if (gs_array_grow(NULL, &digest->restored, digest->restored_count, &digest->restored_capacity, 1024,
-                      sizeof *digest->restored) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &digest->restored, digest->restored_count, &digest->restored_capacity, 1024,
+                  sizeof *digest->restored);
     digest->restored[digest->restored_count++] = (struct gs_digest_leaf){
         .path = gs_digest_path_of(digest->tree.key, cell->entry.key), .hash = *leaf, .name = cell->entry.key};
     digest->forgot_change = ++digest->changes;
-    return 0;
 }
 
-static int take_restored(struct gs_digest *digest) {
+static void take_restored(struct gs_digest *digest) {
+    if (digest->restored_count == 0) {
+        return;
+    }
     bool is_empty = digest->tree.root == NULL;
-    int error = is_empty ? gs_digest_tree_build(&digest->tree, digest->restored, digest->restored_count) : 0;
-    for (size_t i = 0; error == 0 && !is_empty && i < digest->restored_count; i++) {
+    if (is_empty) {
+        gs_digest_tree_build(&digest->tree, digest->restored, digest->restored_count);
+    }
+    for (size_t i = 0; !is_empty && i < digest->restored_count; i++) {
         const struct gs_digest_leaf *leaf = &digest->restored[i];
-        error = gs_digest_tree_set(&digest->tree, &leaf->path, leaf->name, &leaf->hash);
+        gs_digest_tree_set(&digest->tree, &leaf->path, leaf->name, &leaf->hash);
     }
     free(digest->restored);
     digest->restored = NULL;
     digest->restored_count = digest->restored_capacity = 0;
-    return error;
 }
 
 /* Sets `leaf->path` for gs_digest_tree_set. Returns true if that needed no hashing; `leaf->hash` is then set too. */
@@ -241,8 +245,8 @@ static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
     gs_hash hash;
     (void)locate_leaf(&digest->tree, cell, &leaf);
     int error = gs_digest_hash_cell(core, &digest->tree, cell, &hash);
-    error = error != 0 ? error : gs_digest_tree_set(&digest->tree, &leaf.path, cell->entry.key, &hash);
     if (error == 0) {
+        gs_digest_tree_set(&digest->tree, &leaf.path, cell->entry.key, &hash);
         mark_clean(digest, cell);
     }
     return error;
@@ -250,7 +254,8 @@ static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
 
 int gs_digest_flush(struct gs_core *core) {
     struct gs_digest *digest = core->digest;
-    int error = digest->restored_count > 0 ? take_restored(digest) : 0;
+    take_restored(digest);
+    int error = 0;
     while (error == 0 && digest->dirty_count > 0) {
         error = update_leaf(core, digest->prompt.oldest != NULL ? digest->prompt.oldest : digest->deferred.oldest);
     }
@@ -272,10 +277,9 @@ bool gs_digest_prepare_flush(struct gs_core *core) {
     return digest->hurry_kib == 0 && has_all_leaves;
 }
 
-int gs_digest_start(struct gs_core *core) {
-    struct gs_digest *digest = core->digest;
+void gs_digest_start(struct gs_core *core) {
     (void)gs_digest_prepare_flush(core);
-    return digest->restored_count > 0 ? take_restored(digest) : 0;
+    take_restored(core->digest);
 }
 
 uint64_t gs_digest_deadline(const struct gs_core *core) {
@@ -339,9 +343,9 @@ int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
     (void)update;
     struct gs_digest *digest = core->digest;
     struct tick_work work = {0};
-    int error = digest->restored_count > 0 ? take_restored(digest) : 0;
+    take_restored(digest);
     digest->parts_left = false;
-    error = error != 0 ? error : hash_queue(core, &digest->prompt, 0, &work);
+    int error = hash_queue(core, &digest->prompt, 0, &work);
     error = error != 0 ? error : hash_queue(core, &digest->deferred, digest->hurries ? 0 : BACKLOG_KIB_MAX, &work);
     if (work.part_bytes > 0) {
         digest->parts_mono_ms = core->mono_ms + 1 + work.part_bytes / GS_PARTS_BYTES_A_MS;
@@ -354,11 +358,11 @@ int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
 
 int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = core->digest;
-    int error = digest->restored_count > 0 ? take_restored(digest) : 0;
+    take_restored(digest);
     if (!gs_aggregate_has_fingerprint(cell->aggregate)) {
         gs_cell_looked(core, cell, &digest->large_mono_ms);
     }
-    return error != 0 ? error : update_leaf(core, cell);
+    return update_leaf(core, cell);
 }
 
 /* The first change that may belong to a batch beyond the cut; what came before lies within it. */
@@ -435,23 +439,20 @@ int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *c
     return result != 0 ? result : visit_gone(core, first, cut, visit, context);
 }
 
-int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_vector *vector,
-                     struct gs_attestation *ret_attestation) {
+void gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_vector *vector,
+                      struct gs_attestation *ret_attestation) {
     *ret_attestation = (struct gs_attestation){.key = core->config.keys.public_key, .vector = vector};
     gs_digest_tree_root(tree, &ret_attestation->root, &ret_attestation->count);
-    return gs_attestation_sign(ret_attestation, &core->config.cluster, &core->config.keys);
+    gs_attestation_sign(ret_attestation, &core->config.cluster, &core->config.keys);
 }
 
-int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell) {
+void gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell) {
     struct gs_fingerprinted *fingerprinted = &core->digest->fingerprinted;
     if (cell->has_fingerprint) {
-        return 0;
+        return;
     }
-    if (gs_array_grow(NULL, &fingerprinted->cells, fingerprinted->count, &fingerprinted->capacity, 8,
-                      sizeof(struct gs_cell *)) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &fingerprinted->cells, fingerprinted->count, &fingerprinted->capacity, 8,
+                  sizeof(struct gs_cell *));
     fingerprinted->cells[fingerprinted->count++] = cell;
     cell->has_fingerprint = true;
-    return 0;
 }

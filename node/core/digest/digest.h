@@ -35,17 +35,16 @@ struct gs_dirty_queue {
 void gs_digest_open(struct gs_core *core);
 void gs_digest_close(struct gs_core *core);
 
-/* A start finds a cell whose leaf is known; the tree has it once it is flushed. 0 or GS_ENOMEM. */
-int gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
-/* The start is over: known leaves make the tree, those of what was replayed follow while the core serves. 0 or
- * GS_ENOMEM. */
-int gs_digest_start(struct gs_core *core);
+/* A start finds a cell whose leaf is known; the tree has it once it is flushed. */
+void gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
+/* The start is over: known leaves make the tree, those of what was replayed follow while the core serves. */
+void gs_digest_start(struct gs_core *core);
 /* When a tick should come for it. */
 uint64_t gs_digest_deadline(const struct gs_core *core);
 /* A cell is about to leave memory; it is back, as it was. */
 void gs_digest_leaves(struct gs_core *core, struct gs_cell *cell);
 void gs_digest_returned(struct gs_core *core, struct gs_cell *cell);
-/* A cell has changed, a batch is complete. 0 or GS_ENOMEM. */
+/* A cell has changed, a batch is complete. */
 void gs_digest_changed(struct gs_core *core, struct gs_cell *cell);
 int gs_digest_advanced(struct gs_core *core, const struct gs_head *head, bool own);
 /* The work of hashing a cell that is in memory, as KiB of GS_STEP_BYTES: at least 1, and at most half a step. */
@@ -56,23 +55,22 @@ uint16_t gs_digest_cost_kib(const struct gs_cell *cell);
 bool gs_digest_prepare_flush(struct gs_core *core);
 /* Makes the next ticks hash this cell, which has changed. */
 void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell);
-/* Hashes all cells that have changed. 0 or GS_ENOMEM. */
+/* Hashes all cells that have changed. */
 int gs_digest_flush(struct gs_core *core);
-/* Hashes some of them, so that few are left when a tree is wanted; large ones by parts, or rarely (cells.h). 0 or
- * GS_ENOMEM. */
+/* Hashes some of them, so that few are left when a tree is wanted; large ones by parts, or rarely (cells.h). */
 int gs_digest_tick(struct gs_core *core, struct gs_update *update);
-/* Hashes this one, which has changed. 0 or GS_ENOMEM. */
+/* Hashes this one, which has changed. */
 int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell);
-/* Returns the hash of the cell's current state, which it computes only if the tree lacks it. 0 or GS_ENOMEM. */
+/* Returns the hash of the cell's current state, which it computes only if the tree lacks it. */
 int gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash);
-/* Hash of an aggregate as a leaf of a tree with this one's key and form; on any thread. 0 or GS_ENOMEM. */
-int gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
-                      gs_hash *ret_hash);
+/* Hash of an aggregate as a leaf of a tree with this one's key and form; on any thread. */
+void gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
+                       gs_hash *ret_hash);
 /* … of a cell that is in memory, by its parts. */
 int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
                         gs_hash *ret_hash);
-/* Adds the cell to digest.fingerprinted, unless it is there. 0 or GS_ENOMEM. */
-int gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell);
+/* Adds the cell to digest.fingerprinted, unless it is there. */
+void gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell);
 
 /* Scrubbing: aggregates that were not hashed for GS_SCRUB_FRESH_MS are hashed again, a few a tick, so that the tree
  * says what memory is, not what it was when it was last written. Returns the number of passes to wait for
@@ -81,12 +79,12 @@ uint64_t gs_scrub_begin(struct gs_core *core);
 /* As time passes. */
 int gs_scrub_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_scrub_deadline(const struct gs_core *core);
-/* Goes on with the pass. 0 or GS_ENOMEM. */
+/* Goes on with the pass. */
 int gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);
 
-/* The tree at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored, or too much is left to
- * hash; then gs_digest_stored or gs_digest_offer is going to hand one out. GS_ENOMEM. */
+/* The tree at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored, or too much is left to hash;
+ * then gs_digest_stored or gs_digest_offer is going to hand one out. */
 int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree);
 /* A group is sealed: memory is what its heads say. */
 int gs_digest_sealed(struct gs_core *core);
@@ -100,11 +98,11 @@ int gs_digest_offer(struct gs_core *core, struct gs_update *update);
 int gs_digest_visit_beyond(const struct gs_core *core, const struct gs_vector *cut,
                            int (*visit)(void *context, struct gs_cell *cell), void *context);
 
-/* Signs that this region has `tree` at `vector` (borrowed by the result). 0 or GS_ENOMEM. */
-int gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_vector *vector,
-                     struct gs_attestation *ret_attestation);
+/* Signs that this region has `tree` at `vector` (borrowed by the result). */
+void gs_digest_attest(const struct gs_core *core, const struct gs_digest_tree *tree, const struct gs_vector *vector,
+                      struct gs_attestation *ret_attestation);
 /* GS_COMMAND_DIGEST: the signed root. */
-int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* Returns the Merkle tree as of the last flush. */
 const struct gs_digest_tree *gs_digest_flushed_tree(const struct gs_core *core);
@@ -112,9 +110,8 @@ const struct gs_digest_tree *gs_digest_flushed_tree(const struct gs_core *core);
 uint64_t gs_digest_scrub_passes(const struct gs_core *core);
 /* Records that the comparisons have their trees, so that only waiting commands still need one. */
 void gs_digest_note_comparisons_served(struct gs_core *core);
-/* Records that the changes of all applied batches are unknown, because they come from a checkpoint. Returns 0 or
- * GS_ENOMEM. */
-int gs_digest_note_heads_restored(struct gs_core *core);
+/* Records that the changes of all applied batches are unknown, because they come from a checkpoint. */
+void gs_digest_note_heads_restored(struct gs_core *core);
 /* Records that the changes so far come from a checkpoint, and belong to no batch. */
 void gs_digest_note_states_restored(struct gs_core *core);
 /* True while a flush waits for background hashing. */

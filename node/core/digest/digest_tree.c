@@ -112,16 +112,13 @@ void gs_digest_tree_share(struct gs_digest_tree *tree, const struct gs_digest_tr
     retain(tree->root);
 }
 
-/* Makes the node at `*at` one that nobody else refers to. 0 or GS_ENOMEM. */
-static int own(struct gs_digest_node **at) {
+/* Makes the node at `*at` one that nobody else refers to. */
+static void own(struct gs_digest_node **at) {
     struct gs_digest_node *node = *at;
     if (node->references == 1) {
-        return 0;
+        return;
     }
     struct gs_digest_node *copy = malloc(size_of(node));
-    if (copy == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(copy, node, size_of(node));
     copy->references = 1;
     for (int i = 0; !copy->is_bucket && i < GS_DIGEST_FANOUT; i++) {
@@ -129,7 +126,6 @@ static int own(struct gs_digest_node **at) {
     }
     node->references--;
     *at = copy;
-    return 0;
 }
 
 static uint32_t head_of(const gs_digest_path *path) {
@@ -177,12 +173,10 @@ static uint64_t place_of(const uint8_t *key, const struct gs_digest_node *bucket
 
 static struct gs_digest_node *new_bucket(uint64_t count) {
     struct gs_digest_node *node = malloc(sizeof *node + count * sizeof(struct leaf));
-    if (node != NULL) {
-        node->references = 1;
-        node->is_bucket = true;
-        node->hashed = false;
-        node->count = count;
-    }
+    node->references = 1;
+    node->is_bucket = true;
+    node->hashed = false;
+    node->count = count;
     return node;
 }
 
@@ -199,21 +193,18 @@ struct ordered {
     uint32_t at;
 };
 
-/* As deep as the tree at most. NULL: out of memory. */
+/* As deep as the tree at most. */
 static struct gs_digest_node *build(const struct gs_digest_leaf *leaves, const struct ordered *order, size_t count,
                                     uint32_t depth) {
     if (count <= BUCKET_MAX) {
         struct gs_digest_node *bucket = new_bucket(count);
-        for (size_t i = 0; bucket != NULL && i < count; i++) {
+        for (size_t i = 0; i < count; i++) {
             leaves_of(bucket)[i] = make_leaf(&leaves[order[i].at]);
         }
         return bucket;
     }
     struct gs_digest_node *node =
         calloc(1, sizeof(struct gs_digest_node) + GS_DIGEST_FANOUT * sizeof node->children[0]);
-    if (node == NULL) {
-        return NULL;
-    }
     node->references = 1;
     node->count = count;
     for (size_t begin = 0, end = 0; begin < count; begin = end) {
@@ -222,10 +213,6 @@ static struct gs_digest_node *build(const struct gs_digest_leaf *leaves, const s
             end++;
         }
         node->children[nibble] = build(leaves, order + begin, end - begin, depth + 1);
-        if (node->children[nibble] == NULL) {
-            release(node);
-            return NULL;
-        }
     }
     return node;
 }
@@ -263,11 +250,9 @@ static void sort(struct ordered *order, size_t count, struct ordered *room) {
     }
 }
 
-int gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_leaf *leaves, size_t count) {
-    struct ordered *order = count < UINT32_MAX ? malloc((2 * count + 1) * sizeof *order) : NULL;
-    if (order == NULL) {
-        return GS_ENOMEM;
-    }
+void gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_leaf *leaves, size_t count) {
+    GS_ASSERT(count < UINT32_MAX);
+    struct ordered *order = malloc((2 * count + 1) * sizeof *order);
     for (size_t i = 0; i < count; i++) {
         order[i] = (struct ordered){.head = head_of(&leaves[i].path), .at = (uint32_t)i};
     }
@@ -275,10 +260,9 @@ int gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_lea
     settle(leaves, order, count);
     tree->root = count > 0 ? build(leaves, order, count, 0) : NULL;
     free(order);
-    return count > 0 && tree->root == NULL ? GS_ENOMEM : 0;
 }
 
-/* A node that stands at `depth` and has these few leaves, which are in order; NULL: out of memory. */
+/* A node that stands at `depth` and has these few leaves, which are in order. */
 static struct gs_digest_node *build_few(const struct gs_digest_leaf *leaves, uint32_t count, uint32_t depth) {
     struct ordered order[BUCKET_MAX + 1];
     for (uint32_t i = 0; i < count; i++) {
@@ -301,12 +285,10 @@ static struct gs_digest_node *part(const uint8_t *key, const struct gs_digest_no
 static struct gs_digest_node *with_leaf(const struct gs_digest_node *bucket, uint64_t at,
                                         const struct gs_digest_leaf *leaf) {
     struct gs_digest_node *wider = new_bucket(bucket->count + 1);
-    if (wider != NULL) {
-        struct leaf *leaves = leaves_of(wider);
-        memcpy(leaves, leaves_of(bucket), at * sizeof *leaves);
-        leaves[at] = make_leaf(leaf);
-        memcpy(leaves + at + 1, leaves_of(bucket) + at, (bucket->count - at) * sizeof *leaves);
-    }
+    struct leaf *leaves = leaves_of(wider);
+    memcpy(leaves, leaves_of(bucket), at * sizeof *leaves);
+    leaves[at] = make_leaf(leaf);
+    memcpy(leaves + at + 1, leaves_of(bucket) + at, (bucket->count - at) * sizeof *leaves);
     return wider;
 }
 
@@ -321,53 +303,46 @@ static uint64_t place_of_name(const struct gs_digest_node *bucket, const struct 
     return at;
 }
 
-static int set_in_bucket(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf,
-                         uint32_t depth) {
+static void set_in_bucket(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf,
+                          uint32_t depth) {
     bool found = true;
     uint64_t at = place_of_name(*node, leaf);
     at = at < (*node)->count ? at : place_of(key, *node, &leaf->path, &found);
     if (found) {
-        int error = own(node);
-        if (error == 0) {
-            leaves_of(*node)[at].hash = leaf->hash;
-            (*node)->hashed = false;
-        }
-        return error;
+        own(node);
+        leaves_of(*node)[at].hash = leaf->hash;
+        (*node)->hashed = false;
+        return;
     }
     struct gs_digest_node *wider =
         (*node)->count < BUCKET_MAX ? with_leaf(*node, at, leaf) : part(key, *node, at, leaf, depth);
-    if (wider == NULL) {
-        return GS_ENOMEM;
-    }
     release(*node);
     *node = wider;
-    return 0;
 }
 
 /* Puts a leaf below `*node`. */
-static int insert(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf, uint32_t depth) {
+static void insert(const uint8_t *key, struct gs_digest_node **node, const struct gs_digest_leaf *leaf,
+                   uint32_t depth) {
     if (*node == NULL) {
         *node = build_few(leaf, 1, depth);
-        return *node != NULL ? 0 : GS_ENOMEM;
+        return;
     }
     if ((*node)->is_bucket) {
-        return set_in_bucket(key, node, leaf, depth);
+        set_in_bucket(key, node, leaf, depth);
+        return;
     }
-    if (own(node) != 0) {
-        return GS_ENOMEM;
-    }
+    own(node);
     struct gs_digest_node **child = &(*node)->children[gs_digest_nibble(&leaf->path, depth)];
     uint64_t before = *child != NULL ? (*child)->count : 0;
-    int error = insert(key, child, leaf, depth + 1);
-    (*node)->count += error == 0 ? (*child)->count - before : 0;
-    (*node)->hashed = (*node)->hashed && error != 0;
-    return error;
+    insert(key, child, leaf, depth + 1);
+    (*node)->count += (*child)->count - before;
+    (*node)->hashed = false;
 }
 
-int gs_digest_tree_set(struct gs_digest_tree *tree, const gs_digest_path *path, struct gs_slice name,
-                       const gs_hash *leaf) {
+void gs_digest_tree_set(struct gs_digest_tree *tree, const gs_digest_path *path, struct gs_slice name,
+                        const gs_hash *leaf) {
     const struct gs_digest_leaf added = {.path = *path, .hash = *leaf, .name = name};
-    return insert(tree->key, &tree->root, &added, 0);
+    insert(tree->key, &tree->root, &added, 0);
 }
 
 struct rest {
@@ -387,30 +362,26 @@ static int take_rest(void *context, const struct gs_digest_leaf *leaf) {
 static int visit_node(const uint8_t *key, const struct gs_digest_node *node, gs_digest_leaf_fn visit, void *context);
 
 /* The leaf is there. */
-static int take_out(const uint8_t *key, struct gs_digest_node **node, const gs_digest_path *path, uint32_t depth) {
+static void take_out(const uint8_t *key, struct gs_digest_node **node, const gs_digest_path *path, uint32_t depth) {
     if ((*node)->is_bucket || (*node)->count <= BUCKET_MAX / 2) {
         struct rest rest = {.without = path};
         (void)visit_node(key, *node, take_rest, &rest);
         struct gs_digest_node *left = rest.count > 0 ? build_few(rest.leaves, rest.count, depth) : NULL;
-        if (rest.count > 0 && left == NULL) {
-            return GS_ENOMEM;
-        }
         release(*node);
         *node = left;
-        return 0;
+        return;
     }
-    if (own(node) != 0) {
-        return GS_ENOMEM;
-    }
-    int error = take_out(key, &(*node)->children[gs_digest_nibble(path, depth)], path, depth + 1);
-    (*node)->count -= error == 0 ? 1 : 0;
-    (*node)->hashed = (*node)->hashed && error != 0;
-    return error;
+    own(node);
+    take_out(key, &(*node)->children[gs_digest_nibble(path, depth)], path, depth + 1);
+    (*node)->count--;
+    (*node)->hashed = false;
 }
 
-int gs_digest_tree_remove(struct gs_digest_tree *tree, const gs_digest_path *path) {
+void gs_digest_tree_remove(struct gs_digest_tree *tree, const gs_digest_path *path) {
     struct gs_digest_leaf leaf;
-    return gs_digest_tree_find(tree, path, &leaf) ? take_out(tree->key, &tree->root, path, 0) : 0;
+    if (gs_digest_tree_find(tree, path, &leaf)) {
+        take_out(tree->key, &tree->root, path, 0);
+    }
 }
 
 void gs_digest_inner_hash(const uint8_t key[GS_DIGEST_KEY_SIZE], const struct gs_digest_entry *children,

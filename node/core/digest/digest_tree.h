@@ -61,11 +61,11 @@ void gs_digest_tree_close(struct gs_digest_tree *tree);
 void gs_digest_tree_share(struct gs_digest_tree *tree, const struct gs_digest_tree *from);
 
 /* Adds the leaf of `name`, which is borrowed for as long as a tree has it: names are those of aggregates, and there may
- * be many of them. Or replaces it, with the name that it has. 0 or GS_ENOMEM, and the tree is as it was. */
-int gs_digest_tree_set(struct gs_digest_tree *tree, const gs_digest_path *path, struct gs_slice name,
-                       const gs_hash *leaf);
-/* Takes a leaf out, if it is there. 0 or GS_ENOMEM, and the tree is as it was. */
-int gs_digest_tree_remove(struct gs_digest_tree *tree, const gs_digest_path *path);
+ * be many of them. Or replaces it, with the name that it has. */
+void gs_digest_tree_set(struct gs_digest_tree *tree, const gs_digest_path *path, struct gs_slice name,
+                        const gs_hash *leaf);
+/* Takes a leaf out, if it is there. */
+void gs_digest_tree_remove(struct gs_digest_tree *tree, const gs_digest_path *path);
 
 void gs_digest_tree_root(const struct gs_digest_tree *tree, gs_hash *ret_root, uint64_t *ret_count);
 
@@ -76,9 +76,9 @@ struct gs_digest_leaf {
     struct gs_slice name;
 };
 
-/* Fills an empty tree with these: no two have one path. Takes a fraction of what it costs to set one after the other. 0
- * or GS_ENOMEM, and it is still empty. */
-int gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_leaf *leaves, size_t count);
+/* Fills an empty tree with these: no two have one path. Takes a fraction of what it costs to set one after the other.
+ */
+void gs_digest_tree_build(struct gs_digest_tree *tree, const struct gs_digest_leaf *leaves, size_t count);
 
 /* False if there is no such leaf. */
 bool gs_digest_tree_find(const struct gs_digest_tree *tree, const gs_digest_path *path,

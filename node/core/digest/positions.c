@@ -35,16 +35,16 @@ int gs_digest_sealed(struct gs_core *core) {
     }
     gs_digest_tree_close(&digest->sealed);
     int error = take_tree(core, &digest->sealed);
-    error = error != 0 ? error : gs_givings_sealed(core, &digest->sealed);
     if (error == 0) {
+        gs_givings_sealed(core, &digest->sealed);
         digest->wanted = false;
         digest->taken = true;
     }
     return error;
 }
 
-static int respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_tree *tree,
-                   struct gs_update *update) {
+static void respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_tree *tree,
+                    struct gs_update *update) {
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_digest_result *result = &command->result.digest;
     const struct gs_vector *stored = &core->log.stored;
@@ -53,30 +53,27 @@ static int respond(struct gs_core *core, struct gs_command *command, const struc
     result->region = gs_report_text(&report, core->origins.self->region);
     result->vector = gs_report_vector(&report, stored);
     result->cluster = core->config.cluster;
-    command->error = GS_ENOMEM;
-    if (vector != NULL && heads != NULL && report.error == 0) {
-        *vector = (struct gs_vector){.heads = heads, .count = stored->count};
-        command->error = gs_digest_attest(core, tree, vector, &result->attestation);
-    }
-    return gs_update_answer(update, command);
+    *vector = (struct gs_vector){.heads = heads, .count = stored->count};
+    gs_digest_attest(core, tree, vector, &result->attestation);
+    gs_update_answer(update, command);
 }
 
-int gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_DIGEST);
     struct gs_digest_tree tree;
     int error = gs_digest_take(core, &tree);
     if (error == 0) {
-        error = respond(core, command, &tree, update);
+        respond(core, command, &tree, update);
         gs_digest_tree_close(&tree);
-        return error;
+        return;
     }
     if (error != GS_EBUSY) {
         command->error = error;
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
     gs_gate_wait(command, GS_WAIT_DIGEST, UINT64_MAX);
     gs_waits_add(core, command, update);
-    return 0;
 }
 
 int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
@@ -89,12 +86,14 @@ int gs_digest_stored(struct gs_core *core, struct gs_update *update) {
     } else if (digest->wanted && gs_group_is_empty(core) && gs_digest_prepare_flush(core)) {
         digest->wanted = false;
         error = gs_digest_take(core, &tree);
-        error = error != 0 ? error : gs_givings_sealed(core, &tree);
+        if (error == 0) {
+            gs_givings_sealed(core, &tree);
+        }
     } else {
         return 0;
     }
     while (error == 0 && gs_waits_count(core, GS_LINE_DIGEST) > 0) {
-        error = respond(core, gs_waits_pop(core, GS_LINE_DIGEST), &tree, update);
+        respond(core, gs_waits_pop(core, GS_LINE_DIGEST), &tree, update);
     }
     if (error == 0) {
         error = gs_compares_take(core, &tree, update);

@@ -57,7 +57,8 @@ static int check_cell(struct gs_core *core, struct gs_cell *cell, size_t *spent)
         (gs_digest_tree_find(tree, &path, &leaf) && memcmp(leaf.hash.bytes, hash.bytes, GS_HASH_SIZE) == 0)) {
         return error;
     }
-    return gs_digest_tree_set(tree, &path, cell->entry.key, &hash);
+    gs_digest_tree_set(tree, &path, cell->entry.key, &hash);
+    return 0;
 }
 
 int gs_scrub_step(struct gs_core *core) {

@@ -10,7 +10,7 @@ static int hash_whole(const struct gs_core *core, const struct gs_digest_tree *t
     struct gs_aggregate *read = NULL;
     int error = cell->aggregate == NULL ? gs_cold_read(core, cell, &read) : 0;
     if (error == 0) {
-        error = gs_digest_leaf_of(tree, cell->entry.key, read != NULL ? read : cell->aggregate, ret_hash);
+        gs_digest_leaf_of(tree, cell->entry.key, read != NULL ? read : cell->aggregate, ret_hash);
     }
     gs_aggregate_free(read);
     return error;
@@ -24,7 +24,10 @@ static int replace_leaf(const struct gs_core *core, const struct gs_cell *cell, 
         return 0;
     }
     const int error = hash_whole(core, tree, cell, &whole);
-    return error != 0 ? error : gs_digest_tree_set(tree, &path, leaf.name, &whole);
+    if (error == 0) {
+        gs_digest_tree_set(tree, &path, leaf.name, &whole);
+    }
+    return error;
 }
 
 int gs_whole_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {

@@ -133,8 +133,8 @@ bool gs_drain_may_spend(const struct gs_core *core, const gs_origin *holder) {
     return !gs_drain_is_on(core) && user != NULL && gs_origin_equal(user, self);
 }
 
-int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
-                          uint32_t *ret_count) {
+void gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
+                           uint32_t *ret_count) {
     gs_origin *origins = NULL;
     uint32_t count = 0;
     uint32_t capacity = 0;
@@ -144,14 +144,11 @@ int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, co
         if (origin == core->origins.self || !gs_drain_may_spend(core, &origin->origin)) {
             continue;
         }
-        if (gs_arena_grow(arena, &origins, count, &capacity, 4, sizeof *origins) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_arena_grow(arena, &origins, count, &capacity, 4, sizeof *origins);
         origins[count++] = origin->origin;
     }
     *ret_origins = origins;
     *ret_count = count;
-    return 0;
 }
 
 bool gs_drain_allows(const struct gs_core *core, const struct gs_event_change *change) {

@@ -278,12 +278,15 @@ int gs_drain_command(struct gs_core *core, struct gs_command *command, struct gs
     int error = gs_drain_request(core, &command->request.drain, &result->stage, &command->problem);
     if (error != 0 || command->problem.code != 0) {
         command->error = error != 0 ? error : command->problem.code;
-        int failed = gs_update_answer(update, command);
-        return error != 0 ? error : failed;
+        gs_update_answer(update, command);
+        return error;
     }
     result->drains = gs_drains_report(&report);
     result->is_draining = gs_drain_is_on(core);
-    command->error = report.error;
-    return core->log.writer.count > events ? gs_group_answer(core, command, core->log.open.number, update)
-                                           : gs_update_answer(update, command);
+    if (core->log.writer.count > events) {
+        gs_group_answer(core, command, core->log.open.number, update);
+    } else {
+        gs_update_answer(update, command);
+    }
+    return 0;
 }

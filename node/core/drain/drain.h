@@ -64,9 +64,9 @@ struct gs_drain {
 };
 
 /* records.c tracks which origins and regions are drained. */
-/* Updates the list of drains if the changed aggregate (`cell`) is a gs.origin aggregate, in which drains are recorded.
- * Returns 0 or GS_ENOMEM. */
-int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell);
+/* Updates the list of drains if the changed aggregate (`cell`) is a gs.origin aggregate, in which drains are
+ * recorded. */
+void gs_drains_follow(struct gs_core *core, const struct gs_cell *cell);
 /* Decodes the field /drain of a gs.origin aggregate, which records the start of a drain. Returns false if it is
  * malformed. */
 bool gs_drain_read(struct gs_slice value, struct gs_drain *ret_drain);
@@ -101,10 +101,10 @@ bool gs_drain_is_void(const struct gs_core *core, const struct gs_drain *drain);
 /* True if this node may spend the rights of `holder`, because this node's origin is `holder` or its
  * gs_drain_actor. Always false while this region is drained. */
 bool gs_drain_may_spend(const struct gs_core *core, const gs_origin *holder);
-/* Lists the other origins whose rights this node may spend. The array is allocated in `arena`. The cost grows
- * with the number of closed origins. Returns 0 or GS_ENOMEM. */
-int gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
-                          uint32_t *ret_count);
+/* Lists the other origins whose rights this node may spend. The array is allocated in `arena`. The cost grows with the
+ * number of closed origins. */
+void gs_drain_list_lenders(const struct gs_core *core, struct gs_arena *arena, const gs_origin **ret_origins,
+                           uint32_t *ret_count);
 /* True if a drain lets `by` use the rights and homes of `origin`. */
 bool gs_drain_acts_for(const struct gs_core *core, const gs_origin *by, const gs_origin *origin);
 /* Returns whether a change from a peer obeys the rules for drains. Only an origin itself may begin its drain, and only

@@ -52,7 +52,7 @@ static int write_field(struct gs_core *core, const gs_origin *of, const struct f
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    int error = value->failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    int error = gs_write_own(core, &write);
     gs_buffer_close(value);
     return error;
 }
@@ -175,20 +175,20 @@ static int drive(struct gs_core *core, struct gs_drain *drain) {
 }
 
 /* A dropped counter stays until its rights are spent (node/core/write/spend.h), which the former actor may have left
- * undone. 0 or GS_ENOMEM. */
-static int walk(struct gs_core *core) {
+ * undone. */
+static void walk(struct gs_core *core) {
     struct gs_drains *drains = core->drains;
-    int error = 0;
-    for (int i = 0; error == 0 && i < BUCKETS_PER_TICK && drains->walked < core->cells.table.bucket_count; i++) {
-        for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, drains->walked); error == 0 && it != NULL;
+    for (int i = 0; i < BUCKETS_PER_TICK && drains->walked < core->cells.table.bucket_count; i++) {
+        for (struct gs_table_entry *it = gs_table_bucket(&core->cells.table, drains->walked); it != NULL;
              it = it->next) {
             struct gs_cell *cell = (struct gs_cell *)it;
-            error = cell->leaves_rights ? gs_spend_restored(core, cell) : 0;
+            if (cell->leaves_rights) {
+                gs_spend_restored(core, cell);
+            }
         }
         drains->walked++;
     }
     drains->is_walking = drains->walked < core->cells.table.bucket_count;
-    return error;
 }
 
 static bool may_write(const struct gs_core *core) {
@@ -212,7 +212,10 @@ int gs_drains_tick(struct gs_core *core, struct gs_update *update) {
         error = gs_drain_is_open(&drains->list[i]) ? drive(core, &drains->list[i]) : 0;
         error = error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* the next tick tries again */
     }
-    return error == 0 && drains->is_walking ? walk(core) : error;
+    if (error == 0 && drains->is_walking) {
+        walk(core);
+    }
+    return error;
 }
 
 uint64_t gs_drains_deadline(const struct gs_core *core) {

@@ -48,38 +48,35 @@ bool gs_drain_is_open(const struct gs_drain *drain) {
     return drain->number > drain->ended;
 }
 
-static int store(struct gs_core *core, const struct gs_drain *drain) {
+static void store(struct gs_core *core, const struct gs_drain *drain) {
     struct gs_drains *drains = core->drains;
     uint32_t at = 0;
     while (at < drains->count && !gs_origin_equal(&drains->list[at].of, &drain->of)) {
         at++;
     }
     if (at == drains->count) {
-        if (gs_array_reserve((void **)&drains->list, &drains->capacity, drains->count, sizeof *drains->list) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&drains->list, &drains->capacity, drains->count, sizeof *drains->list);
         drains->list[drains->count++] = (struct gs_drain){0};
     }
     drains->open_count -= gs_drain_is_open(&drains->list[at]) ? 1 : 0;
     drains->open_count += gs_drain_is_open(drain) ? 1 : 0;
     drains->list[at] = *drain;
-    return 0;
 }
 
-int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
+void gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_drain drain = {0};
     struct gs_buffer value = {0};
     if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) || !read_origin(gs_cell_id(cell), &drain.of) ||
         !gs_aggregate_exists(cell->aggregate)) {
-        return 0;
+        return;
     }
-    int error = gs_aggregate_write_value(cell->aggregate, &value);
+    gs_aggregate_write_value(cell->aggregate, &value);
     const struct gs_slice map = gs_slice_make(value.bytes, value.length);
-    bool has_drain = error == 0 && gs_drain_read(gs_map_get(map, GS_DRAIN_FIELD), &drain);
+    bool has_drain = gs_drain_read(gs_map_get(map, GS_DRAIN_FIELD), &drain);
     if (has_drain) {
         drain.recalled = read_number(map, GS_DRAIN_RECALLED_FIELD);
         drain.ended = read_number(map, GS_DRAIN_ENDED_FIELD);
-        error = store(core, &drain);
+        store(core, &drain);
     }
     gs_buffer_close(&value);
     if (has_drain || core->drains->open_count > 0) { /* a closing changes paths, too */
@@ -89,7 +86,6 @@ int gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
             gs_cells_invalidate_views(core);
         }
     }
-    return error;
 }
 
 const struct gs_drain *gs_drain_of_origin(const struct gs_core *core, const gs_origin *origin) {

@@ -12,36 +12,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-int gs_array_reserve(void **items, uint32_t *capacity, uint32_t count, size_t size) {
-    return gs_array_grow(NULL, items, count, capacity, 8, size);
+void gs_array_reserve(void **items, uint32_t *capacity, uint32_t count, size_t size) {
+    gs_array_grow(NULL, items, count, capacity, 8, size);
 }
 
-int gs_update_answer(struct gs_update *update, struct gs_command *command) {
+void gs_update_answer(struct gs_update *update, struct gs_command *command) {
     GS_ASSERT(!command->wait.is_queued);
-    if (gs_array_reserve((void **)&update->answers, &update->answer_capacity, update->answer_count,
-                         sizeof *update->answers) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&update->answers, &update->answer_capacity, update->answer_count,
+                     sizeof *update->answers);
     update->answers[update->answer_count++] = command;
-    return 0;
 }
 
-int gs_update_wait(struct gs_update *update, struct gs_command *command) {
-    if (gs_array_reserve((void **)&update->waits, &update->wait_capacity, update->wait_count, sizeof *update->waits) !=
-        0) {
-        return GS_ENOMEM;
-    }
+void gs_update_wait(struct gs_update *update, struct gs_command *command) {
+    gs_array_reserve((void **)&update->waits, &update->wait_capacity, update->wait_count, sizeof *update->waits);
     update->waits[update->wait_count++] = command;
-    return 0;
 }
 
-int gs_update_publish(struct gs_update *update, struct gs_view *view, struct gs_slice key) {
-    if (gs_array_reserve((void **)&update->publishes, &update->publish_capacity, update->publish_count,
-                         sizeof *update->publishes) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_update_publish(struct gs_update *update, struct gs_view *view, struct gs_slice key) {
+    gs_array_reserve((void **)&update->publishes, &update->publish_capacity, update->publish_count,
+                     sizeof *update->publishes);
     update->publishes[update->publish_count++] = (struct gs_core_publish){.view = view, .key = key};
-    return 0;
 }
 
 void gs_update_take_reader_changes(struct gs_update *update, struct gs_buffer *changes) {
@@ -52,106 +42,73 @@ void gs_update_take_reader_changes(struct gs_update *update, struct gs_buffer *c
     }
 }
 
-int gs_update_send(struct gs_update *update, gs_peer peer, struct gs_buffer *message) {
-    return gs_update_send_in(update, peer, GS_LANE_CONTROL, message);
+void gs_update_send(struct gs_update *update, gs_peer peer, struct gs_buffer *message) {
+    gs_update_send_in(update, peer, GS_LANE_CONTROL, message);
 }
 
-int gs_update_send_in(struct gs_update *update, gs_peer peer, enum gs_lane lane, struct gs_buffer *message) {
-    if (message->failed != 0 || gs_array_reserve((void **)&update->sends, &update->send_capacity, update->send_count,
-                                                 sizeof *update->sends) != 0) {
-        gs_buffer_close(message);
-        return GS_ENOMEM;
-    }
+void gs_update_send_in(struct gs_update *update, gs_peer peer, enum gs_lane lane, struct gs_buffer *message) {
+    GS_ASSERT(message->failed == 0);
+    gs_array_reserve((void **)&update->sends, &update->send_capacity, update->send_count, sizeof *update->sends);
     update->sends[update->send_count++] = (struct gs_core_send){.peer = peer, .lane = lane, .message = *message};
     *message = (struct gs_buffer){0};
-    return 0;
 }
 
-int gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_vector *have) {
-    if (gs_array_reserve((void **)&update->log_reads, &update->log_read_capacity, update->log_read_count,
-                         sizeof *update->log_reads) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_vector *have) {
+    gs_array_reserve((void **)&update->log_reads, &update->log_read_capacity, update->log_read_count,
+                     sizeof *update->log_reads);
     struct gs_core_log_read read = {.peer = peer};
-    if (gs_vector_copy(&read.have, have) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_vector_copy(&read.have, have);
     update->log_reads[update->log_read_count++] = read;
-    return 0;
 }
 
-int gs_update_load(struct gs_update *update, const struct gs_core_load *load) {
-    if (gs_array_reserve((void **)&update->loads, &update->load_capacity, update->load_count, sizeof *update->loads) !=
-        0) {
-        return GS_ENOMEM;
-    }
+void gs_update_load(struct gs_update *update, const struct gs_core_load *load) {
+    gs_array_reserve((void **)&update->loads, &update->load_capacity, update->load_count, sizeof *update->loads);
     update->loads[update->load_count++] = *load;
-    return 0;
 }
 
-int gs_update_rebuild(struct gs_update *update, const struct gs_core_rebuild *rebuild) {
-    if (gs_array_reserve((void **)&update->rebuilds, &update->rebuild_capacity, update->rebuild_count,
-                         sizeof *update->rebuilds) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_update_rebuild(struct gs_update *update, const struct gs_core_rebuild *rebuild) {
+    gs_array_reserve((void **)&update->rebuilds, &update->rebuild_capacity, update->rebuild_count,
+                     sizeof *update->rebuilds);
     struct gs_core_rebuild *copy = &update->rebuilds[update->rebuild_count];
     *copy = *rebuild;
     copy->cut = (struct gs_vector){0};
-    if (rebuild->has_cut && gs_vector_copy(&copy->cut, &rebuild->cut) != 0) {
-        return GS_ENOMEM;
+    if (rebuild->has_cut) {
+        gs_vector_copy(&copy->cut, &rebuild->cut);
     }
     update->rebuild_count++;
-    return 0;
 }
 
-int gs_update_repaired(struct gs_update *update, struct gs_slice name) {
-    if (gs_array_reserve((void **)&update->repaired, &update->repaired_capacity, update->repaired_count,
-                         sizeof *update->repaired) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_update_repaired(struct gs_update *update, struct gs_slice name) {
+    gs_array_reserve((void **)&update->repaired, &update->repaired_capacity, update->repaired_count,
+                     sizeof *update->repaired);
     char *copy = update->repaired[update->repaired_count++];
     memcpy(copy, name.bytes, name.length);
     copy[name.length] = '\0';
-    return 0;
 }
 
-int gs_update_drop(struct gs_update *update, gs_peer peer) {
+void gs_update_drop(struct gs_update *update, gs_peer peer) {
     for (uint32_t i = 0; i < update->drop_count; i++) {
         if (update->drops[i] == peer) {
-            return 0;
+            return;
         }
     }
-    if (gs_array_reserve((void **)&update->drops, &update->drop_capacity, update->drop_count, sizeof *update->drops) !=
-        0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&update->drops, &update->drop_capacity, update->drop_count, sizeof *update->drops);
     update->drops[update->drop_count++] = peer;
-    return 0;
 }
 
-int gs_update_stage(struct gs_update *update, struct gs_buffer *bytes) {
-    if (bytes->failed != 0 || gs_array_reserve((void **)&update->stages, &update->stage_capacity, update->stage_count,
-                                               sizeof *update->stages) != 0) {
-        gs_buffer_close(bytes);
-        return GS_ENOMEM;
-    }
+void gs_update_stage(struct gs_update *update, struct gs_buffer *bytes) {
+    gs_array_reserve((void **)&update->stages, &update->stage_capacity, update->stage_count, sizeof *update->stages);
     update->stages[update->stage_count++] = *bytes;
     *bytes = (struct gs_buffer){0};
-    return 0;
 }
 
-int gs_update_note(struct gs_update *update, const char *name, struct gs_buffer *bytes) {
-    GS_ASSERT(gs_note_kind_find(name) != NULL);
-    if (bytes->failed != 0 || gs_array_reserve((void **)&update->notes, &update->note_capacity, update->note_count,
-                                               sizeof *update->notes) != 0) {
-        gs_buffer_close(bytes);
-        return GS_ENOMEM;
-    }
+void gs_update_note(struct gs_update *update, const char *name, struct gs_buffer *bytes) {
+    GS_ASSERT(gs_note_kind_find(name) != NULL && bytes->failed == 0);
+    gs_array_reserve((void **)&update->notes, &update->note_capacity, update->note_count, sizeof *update->notes);
     struct gs_core_note *note = &update->notes[update->note_count++];
     *note = (struct gs_core_note){.bytes = *bytes};
     strncpy(note->name, name, GS_NOTE_NAME_MAX);
     *bytes = (struct gs_buffer){0};
-    return 0;
 }
 
 void gs_update_clear(struct gs_update *update) {
@@ -197,13 +154,9 @@ void gs_update_clear(struct gs_update *update) {
     *update = (struct gs_update){0};
 }
 
-int gs_update_dial(struct gs_update *update, const struct gs_core_dial *dial) {
-    if (gs_array_reserve((void **)&update->dials, &update->dial_capacity, update->dial_count, sizeof *update->dials) !=
-        0) {
-        return GS_ENOMEM;
-    }
+void gs_update_dial(struct gs_update *update, const struct gs_core_dial *dial) {
+    gs_array_reserve((void **)&update->dials, &update->dial_capacity, update->dial_count, sizeof *update->dials);
     update->dials[update->dial_count++] = *dial;
-    return 0;
 }
 
 void gs_core_install_free(struct gs_core_install *install) {

@@ -86,8 +86,8 @@ void gs_cut_note_begin(uint32_t count, struct gs_buffer *out) {
     gs_write_array(out, count);
 }
 
-int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
-                      bool *ret_changed) {
+void gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
+                       bool *ret_changed) {
     struct gs_reader reader;
     bool any = false;
     gs_reader_init(&reader, note.bytes, note.length);
@@ -102,14 +102,11 @@ int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context
         const size_t length = out->length;
         (void)gs_record_read(&reader, &record);
         const struct gs_slice bytes = gs_slice_make(begin, (size_t)(reader.at - begin));
-        if (strip(context, bytes, out) == GS_ENOMEM) {
-            return GS_ENOMEM;
-        }
+        (void)strip(context, bytes, out);
         const bool changed = out->length > length;
         gs_buffer_append(out, bytes.bytes, changed ? 0 : bytes.length);
         any = any || changed;
     }
     gs_buffer_append(out, reader.at, (size_t)(reader.end - reader.at)); /* the progress of an import */
     *ret_changed = any && reader.error == 0;
-    return out->failed;
 }

@@ -45,12 +45,12 @@ struct gs_cut_walk {
 };
 
 void gs_cut_begin(struct gs_cut_walk *walk, const struct gs_cut *cut, const gs_public_key *key, const char *region);
-/* The fate of the log's next record. 0, GS_ENOMEM, GS_ECORRUPT. */
+/* The fate of the log's next record. 0, GS_ECORRUPT. */
 int gs_cut_next(struct gs_cut_walk *walk, struct gs_slice record, enum gs_cut_fate *ret_fate);
 void gs_cut_close(struct gs_cut_walk *walk);
 
 /* A record that is taken out may hold decisions about forks, which must not be forgotten. If so, this appends to `note`
- * what must be durable before the cut. Returns 0, GS_ENOMEM, or what is wrong with the record. */
+ * what must be durable before the cut. Returns 0 or what is wrong with the record. */
 int gs_cut_decision(struct gs_slice record, char ret_name[81], struct gs_buffer *note, bool *ret_found);
 
 /* The series' next note, whose form is [1, [record, …]]. */
@@ -59,9 +59,9 @@ void gs_cut_note_begin(uint32_t count, struct gs_buffer *out);
 
 /* Appends the record without erased data to `out`, or nothing if it has none. */
 typedef int (*gs_cut_strip_fn)(void *context, struct gs_slice record, struct gs_buffer *out);
-/* Appends a note of saved records after `strip` has been applied to its records. A malformed note counts as unchanged.
- * Returns 0 or GS_ENOMEM. */
-int gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
-                      bool *ret_changed);
+/* Appends a note of saved records after `strip` has been applied to its records. A malformed note counts as
+ * unchanged. */
+void gs_cut_note_strip(struct gs_slice note, gs_cut_strip_fn strip, void *context, struct gs_buffer *out,
+                       bool *ret_changed);
 
 #endif

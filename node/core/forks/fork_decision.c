@@ -89,24 +89,24 @@ static void name_note(const gs_origin *origin, const gs_origin *by, bool cuts, c
     memcpy(at, cuts ? GS_NOTE_CUT : "", cuts ? sizeof GS_NOTE_CUT : 1);
 }
 
-static int keep_note(const gs_origin *origin, const struct gs_decided *decided, bool cuts, struct gs_update *update) {
+static void keep_note(const gs_origin *origin, const struct gs_decided *decided, bool cuts, struct gs_update *update) {
     char name[81];
     struct gs_buffer note = {0};
     name_note(origin, &decided->by, cuts, name);
     gs_buffer_append(&note, decided->record.bytes, decided->record.length);
-    return gs_update_note(update, name, &note);
+    gs_update_note(update, name, &note);
 }
 
-int gs_decisions_keep(const struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->decisions->count; i++) {
+void gs_decisions_keep(const struct gs_core *core, struct gs_update *update) {
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
         const struct gs_decision *decision = &core->decisions->list[i];
-        for (uint32_t j = 0; error == 0 && j < decision->count; j++) {
+        for (uint32_t j = 0; j < decision->count; j++) {
             const struct gs_decided *decided = &decision->decided[j];
-            error = decided->record.length > 0 ? keep_note(&decision->origin, decided, true, update) : 0;
+            if (decided->record.length > 0) {
+                keep_note(&decision->origin, decided, true, update);
+            }
         }
     }
-    return error;
 }
 
 static bool same_choice(const struct gs_fork_verdict *a, const struct gs_fork_verdict *b) {
@@ -140,9 +140,9 @@ static struct gs_decided *find_place(struct gs_decision *decision, const struct 
 
 static struct gs_decision *find_or_add(struct gs_core *core, const gs_origin *origin) {
     struct gs_decision *decision = gs_decision_find(core, origin);
-    if (decision == NULL && core->decisions->count < GS_DECISIONS_MAX &&
+    if (decision == NULL && core->decisions->count < GS_DECISIONS_MAX) {
         gs_array_reserve((void **)&core->decisions->list, &core->decisions->capacity, core->decisions->count,
-                         sizeof *core->decisions->list) == 0) {
+                         sizeof *core->decisions->list);
         decision = &core->decisions->list[core->decisions->count++];
         *decision = (struct gs_decision){.origin = *origin};
         core->stats.decisions++;
@@ -151,13 +151,12 @@ static struct gs_decision *find_or_add(struct gs_core *core, const gs_origin *or
 }
 
 /* Takes the decision's buffer, on failure too. */
-static int adopt(struct gs_core *core, const gs_origin *of, struct gs_decided *decided) {
-    struct gs_decision *decision = decided->record.failed == 0 ? find_or_add(core, of) : NULL;
+static void adopt(struct gs_core *core, const gs_origin *of, struct gs_decided *decided) {
+    struct gs_decision *decision = find_or_add(core, of);
     struct gs_decided *place = decision != NULL ? find_place(decision, decided) : NULL;
     if (place == NULL) {
-        int failed = decided->record.failed;
         gs_buffer_close(&decided->record);
-        return failed;
+        return;
     }
     bool followed = decision->state == GS_DECISION_FOLLOWED && decision->keeps;
     *place = *decided;
@@ -171,7 +170,9 @@ static int adopt(struct gs_core *core, const gs_origin *of, struct gs_decided *d
         gs_causal_clear(core, origin);
     }
     gs_peers_note_fork_decision(core);
-    return place->record.length > 0 && !core->mode.recovering ? keep_note(of, place, false, &core->later) : 0;
+    if (place->record.length > 0 && !core->mode.recovering) {
+        keep_note(of, place, false, &core->later);
+    }
 }
 
 static bool read_id(struct gs_slice id, gs_origin *ret_origin) {
@@ -227,15 +228,14 @@ int gs_cut_decision(struct gs_slice bytes, char ret_name[81], struct gs_buffer *
     gs_arena_close(&arena);
     if (*ret_found) {
         gs_forks_write_bare(&record, note);
-        error = note->failed;
+        error = 0;
     }
     return error;
 }
 
-int gs_decisions_note(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < head->count; i++) {
-        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
+void gs_decisions_note(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
+    for (uint32_t i = 0; i < head->count; i++) {
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
             struct gs_decided decided = {.clock = events[i].clock, .by = head->origin};
             gs_origin origin;
             if (!find_verdict(&events[i].changes[j], &origin, &decided.verdict)) {
@@ -244,10 +244,9 @@ int gs_decisions_note(struct gs_core *core, const struct gs_batch_head *head, co
             struct gs_record record = {
                 .batch = gs_slice_make(head->signed_bytes.bytes, head->signed_bytes.length + GS_SIGNATURE_SIZE)};
             gs_forks_write_bare(&record, &decided.record);
-            error = adopt(core, &origin, &decided);
+            adopt(core, &origin, &decided);
         }
     }
-    return error;
 }
 
 /* A record that came by itself: it need not be applicable here. */
@@ -268,7 +267,9 @@ static int take_record(struct gs_core *core, struct gs_slice bytes) {
     }
     error = error != 0 ? error : gs_batch_verify(&head, &trusted->key);
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
-    error = error != 0 ? error : gs_decisions_note(core, &head, events);
+    if (error == 0) {
+        gs_decisions_note(core, &head, events);
+    }
     gs_arena_close(&arena);
     return error;
 }
@@ -281,7 +282,8 @@ int gs_decision_message(struct gs_core *core, struct gs_peer_state *peer, const 
     }
     if (error != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     return core->origins.self->forked ? gs_core_reincarnate(core) : 0;
 }
@@ -298,33 +300,30 @@ int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice 
 }
 
 /* What the state says, where the log before it was not replayed and the note is lost. */
-static int find_in_state(struct gs_core *core, const struct gs_cell *cell) {
+static void find_in_state(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_decided decided = {0};
     struct gs_buffer value = {0};
     gs_origin origin;
     if (!read_id(gs_cell_id(cell), &origin) || gs_decision_find(core, &origin) != NULL) {
-        return 0;
+        return;
     }
-    int error = gs_aggregate_write_value(cell->aggregate, &value);
-    struct gs_slice found =
-        error == 0 ? gs_map_get(gs_slice_make(value.bytes, value.length), "decision") : (struct gs_slice){0};
+    gs_aggregate_write_value(cell->aggregate, &value);
+    struct gs_slice found = gs_map_get(gs_slice_make(value.bytes, value.length), "decision");
     if (found.length > 0 && gs_fork_verdict_read(found, &decided.verdict)) {
         decided.clock = cell->updated;
-        error = adopt(core, &origin, &decided);
+        adopt(core, &origin, &decided);
     }
     gs_buffer_close(&value);
-    return error == GS_ENOMEM ? error : 0;
 }
 
-int gs_decisions_start(struct gs_core *core) {
+void gs_decisions_start(struct gs_core *core) {
     static const char before[] = GS_FORK_TYPE "/";
     struct gs_order_place place;
     struct gs_table_entry *entry =
         gs_order_after(&core->cells.listed, gs_slice_make(before, sizeof before - 1), &place);
-    int error = 0;
-    for (; error == 0 && entry != NULL && is_on_fork(gs_cell_type((struct gs_cell *)entry));
+    for (; entry != NULL && is_on_fork(gs_cell_type((struct gs_cell *)entry));
          entry = gs_order_next(&core->cells.listed, &place)) {
-        error = find_in_state(core, (struct gs_cell *)entry);
+        find_in_state(core, (struct gs_cell *)entry);
     }
     for (uint32_t i = 0; i < core->decisions->count; i++) {
         struct gs_origin_state *origin = gs_registry_find(core, &core->decisions->list[i].origin);
@@ -332,7 +331,6 @@ int gs_decisions_start(struct gs_core *core) {
             gs_forks_freeze(core, origin);
         }
     }
-    return error;
 }
 
 /* True if the peer reports a head beyond the fork point that is not ours. A peer that has received neither the proof
@@ -345,10 +343,10 @@ static bool may_be_on_another_branch(const struct gs_core *core, const struct gs
            (ours == NULL || memcmp(&told->hash, &ours->hash, sizeof told->hash) != 0);
 }
 
-int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+void gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     bool first = peer->decisions_mono_ms == 0;
     if (core->decisions->count == 0 || (!first && core->mono_ms - peer->decisions_mono_ms < TELL_AGAIN_MS)) {
-        return 0;
+        return;
     }
     peer->decisions_mono_ms = core->mono_ms;
     for (uint32_t i = 0; i < core->decisions->count; i++) {
@@ -362,13 +360,9 @@ int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct g
                 continue;
             }
             gs_message_write_decision(gs_slice_make(record->bytes, record->length), &message);
-            int error = gs_update_send(update, peer->id, &message);
-            if (error != 0) {
-                return error;
-            }
+            gs_update_send(update, peer->id, &message);
         }
     }
-    return 0;
 }
 
 static int parse(struct gs_slice bytes, struct gs_batch_head *ret_head) {
@@ -528,7 +522,7 @@ int gs_decisions_tick(struct gs_core *core, struct gs_update *update) {
     }
     for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
         if (core->peers.list[i].heard) {
-            error = gs_decisions_tell(core, &core->peers.list[i], update);
+            gs_decisions_tell(core, &core->peers.list[i], update);
         }
     }
     return error;

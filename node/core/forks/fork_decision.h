@@ -19,17 +19,17 @@ struct gs_decision *gs_decision_find(const struct gs_core *core, const gs_origin
 bool gs_decision_expects(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record);
 /* True if the batch is the first one in a branch of a fork that an operator has decided to discard. */
 bool gs_decision_forbids(const struct gs_core *core, const struct gs_batch_head *head);
-int gs_decisions_start(struct gs_core *core);
+void gs_decisions_start(struct gs_core *core);
 /* Saves all fork decisions to their metadata files (notes) again. A file may have been lost, and discarding a branch
  * may remove the decision's own event from the log. */
-int gs_decisions_keep(const struct gs_core *core, struct gs_update *update);
+void gs_decisions_keep(const struct gs_core *core, struct gs_update *update);
 /* Registers any operator's fork decisions that a verified batch contains. The batch was either applied, or received
  * separately without being applied. */
-int gs_decisions_note(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
+void gs_decisions_note(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events);
 int gs_decision_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update);
 int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
-int gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
+void gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 /* Applies each open fork decision once the node can determine which branch its log contains. */
 int gs_decisions_tick(struct gs_core *core, struct gs_update *update);
 /* Handles a record that was read from the local log to find out which branch of the origin's fork this node has. */
@@ -45,5 +45,7 @@ void gs_decisions_close(struct gs_core *core);
 void gs_fork_discard_branch(struct gs_core *core, const gs_origin *origin, uint64_t seq, bool is_suspension);
 /* True if the store has yet to remove a discarded branch of a fork from the log. */
 bool gs_fork_must_discard(const struct gs_core *core);
+/* True if the store has yet to remove the events that a suspension has lost. */
+bool gs_suspension_must_discard(const struct gs_core *core);
 
 #endif

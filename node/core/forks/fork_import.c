@@ -8,12 +8,14 @@
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
-#include "node/core/forks/lost_writes.h"
-#include "node/core/forks/merge_plan.h"
 #include "node/core/forks/private.h"
+#include "node/core/forks/removed_events.h"
 #include "node/core/forks/saved_records.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
+#include "node/core/lost/lost_copies.h"
+#include "node/core/merge/lost_writes.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/members.h"
@@ -107,42 +109,36 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     struct gs_batch_head head;
     struct gs_event *events = NULL;
     struct gs_arena arena = {0};
-    if (gs_array_reserve((void **)&note->records, &note->record_capacity, note->record_count, sizeof *note->records) !=
-        0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&note->records, &note->record_capacity, note->record_count, sizeof *note->records);
     int error = gs_import_decode(bytes, &arena, &head, &events);
     struct gs_buffer *copy = &note->records[note->record_count];
     *copy = (struct gs_buffer){0};
     if (error == 0) {
         gs_buffer_append(copy, bytes.bytes, bytes.length);
-        error = copy->failed;
     }
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        error = note->is_suspension && !note->is_copy ? gs_lost_write_add(core, &events[i]) : 0;
+        if (note->is_suspension && !note->is_copy) {
+            gs_lost_write_add(core, &events[i]);
+        }
         if (note->is_suspension ? !has_own_change(core, &events[i]) || !gs_lost_write_is_requested(&events[i])
                                 : !gs_import_is_worth_writing(core, &events[i])) {
             continue;
         }
-        error = error != 0 ? error
-                           : gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count,
-                                              sizeof *import->items);
-        if (error == 0) {
-            import->items[import->item_count++] = (struct gs_import_item){.origin = head.origin,
-                                                                          .incarnation = head.incarnation,
-                                                                          .seq = events[i].seq,
-                                                                          .note = note_index,
-                                                                          .record = note->record_count,
-                                                                          .event = i,
-                                                                          .position = note->event_count + i};
-            const bool is_rollback = gs_slice_is(events[i].event_type, GS_ROLLBACK_EVENT_TYPE);
-            import->items[import->item_count - 1].is_rollback = is_rollback;
-            import->items[import->item_count - 1].aggregates = hash_aggregates(&events[i], &import->arena);
-            import->items[import->item_count - 1].aggregate_count = events[i].change_count;
-            import->has_rollbacks = import->has_rollbacks || is_rollback;
-            import->untried++;
-        }
-        if (error == 0 && events[i].idempotency.present) {
+        gs_array_reserve((void **)&import->items, &import->item_capacity, import->item_count, sizeof *import->items);
+        import->items[import->item_count++] = (struct gs_import_item){.origin = head.origin,
+                                                                      .incarnation = head.incarnation,
+                                                                      .seq = events[i].seq,
+                                                                      .note = note_index,
+                                                                      .record = note->record_count,
+                                                                      .event = i,
+                                                                      .position = note->event_count + i};
+        const bool is_rollback = gs_slice_is(events[i].event_type, GS_ROLLBACK_EVENT_TYPE);
+        import->items[import->item_count - 1].is_rollback = is_rollback;
+        import->items[import->item_count - 1].aggregates = hash_aggregates(&events[i], &import->arena);
+        import->items[import->item_count - 1].aggregate_count = events[i].change_count;
+        import->has_rollbacks = import->has_rollbacks || is_rollback;
+        import->untried++;
+        if (events[i].idempotency.present) {
             struct gs_import_item *item = &import->items[import->item_count - 1];
             item->has_key = true;
             memcpy(item->key, events[i].idempotency.key, sizeof item->key);
@@ -152,7 +148,7 @@ static int add_record(struct gs_core *core, uint32_t note_index, struct gs_slice
     note->event_count += error == 0 ? head.count : 0;
     note->record_count++;
     note->deps_end = error == 0 && head.dep_count > 0 ? note->record_count : note->deps_end;
-    *(note->is_copy ? &import->copies.bytes : &import->bytes) += bytes.length;
+    *(note->is_copy ? &import->copied_bytes : &import->bytes) += bytes.length;
     return error;
 }
 
@@ -174,7 +170,7 @@ static void read_done(struct gs_import *import, uint32_t next, struct gs_reader 
 }
 
 static uint32_t *find_counter(struct gs_import *import, const struct gs_import_item *item) {
-    return import->notes[item->note].is_copy ? &import->copies.listed : &import->refused;
+    return import->notes[item->note].is_copy ? &import->copied_count : &import->refused;
 }
 
 /* GS_EHOME is never retried. */
@@ -198,14 +194,10 @@ static int add_note(struct gs_core *core, const char *name, struct gs_slice byte
     static const char found[] = GS_NOTE_FOUND;
     struct gs_import *import = core->import;
     struct gs_reader reader;
-    if ((is_copy ? import->copies.bytes : import->bytes) + bytes.length > GS_IMPORT_BYTES_MAX) {
+    if ((is_copy ? import->copied_bytes : import->bytes) + bytes.length > GS_IMPORT_BYTES_MAX) {
         return 0; /* past the cap: with a later start, when those before are done */
     }
-    if (gs_array_reserve((void **)&import->notes, &import->note_capacity, import->note_count, sizeof *import->notes) !=
-        0) {
-        return GS_ENOMEM;
-    }
-    memcpy(import->marks.secret, core->cells.table.secret, sizeof import->marks.secret);
+    gs_array_reserve((void **)&import->notes, &import->note_capacity, import->note_count, sizeof *import->notes);
     import->must_strip = true; /* a checkpoint or a snapshot may bring erasures */
     uint32_t number = import->note_count++;
     import->notes[number] = (struct gs_import_note){.is_copy = is_copy};
@@ -236,7 +228,6 @@ static int add_note(struct gs_core *core, const char *name, struct gs_slice byte
         note->is_listed = false;
         const struct gs_slice fates = gs_read_bin(&reader, SIZE_MAX);
         gs_buffer_append(&note->fates, fates.bytes, fates.length);
-        error = note->fates.failed;
     }
     for (uint32_t i = first; note->is_suspension && i < import->item_count; i++) {
         if (!import->items[i].done && note->is_listed) {
@@ -244,7 +235,9 @@ static int add_note(struct gs_core *core, const char *name, struct gs_slice byte
         }
     }
     /* Even mere bookkeeping is merged, because cursors and causal tokens cover it. */
-    import->merge.is_pending |= note->is_suspension && !is_copy && !note->is_listed;
+    if (note->is_suspension && !is_copy && !note->is_listed) {
+        gs_merge_request(core);
+    }
     return error;
 }
 
@@ -255,8 +248,9 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
         return 0;
     }
     const int error = gs_saved_records_verify(bytes, core->config.trust, &core->config.cluster, is_copy);
-    if (is_copy && error != 0 && error != GS_ENOMEM) { /* a peer offers it again */
-        return gs_update_note(&core->later, name, &(struct gs_buffer){0});
+    if (is_copy && error != 0) { /* a peer offers it again */
+        gs_update_note(&core->later, name, &(struct gs_buffer){0});
+        return 0;
     }
     return error != 0 || is_left ? error : add_note(core, name, bytes, is_copy);
 }
@@ -301,16 +295,16 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
     case GS_OP_INCREMENT_BC:
     case GS_OP_SCORE_BY:
         op->value = gs_spend_encode_amount(arena, change->by);
-        return op->value.bytes != NULL ? 0 : GS_ENOMEM;
+        return 0;
     case GS_OP_INCREMENT_ONCE:
         op->once = change->once;
         op->value = gs_spend_encode_amount(arena, 0);
-        return op->value.bytes != NULL ? 0 : GS_ENOMEM;
+        return 0;
     case GS_OP_GRANT_ONCE: /* it counts once, here, too */
         op->once = change->once;
         op->bound = change->bound;
         op->value = gs_spend_encode_amount(arena, 0);
-        return op->value.bytes != NULL ? 0 : GS_ENOMEM;
+        return 0;
     case GS_OP_TAKEOVER: /* like a draw, if a later change needed it (gs_stamp.takes_from) */
     case GS_OP_DRAW:     /* who needs it draws again */
         if (on->delta.changes[on->delta.count - 1].kind == GS_OP_TAKEOVER) {
@@ -318,7 +312,7 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
         }
         op->kind = GS_OP_INCREMENT_BC;
         op->value = gs_spend_encode_amount(arena, 0);
-        return op->value.bytes != NULL ? 0 : GS_ENOMEM;
+        return 0;
     case GS_OP_GRANT:
         op->kind = GS_OP_CREATE;
         op->type = GS_TYPE_BOUNDED_COUNTER;
@@ -331,7 +325,7 @@ static int make_op(const struct gs_core *core, const struct gs_aggregate *state,
         op->target = change->target;
         op->has_target = target == NULL;
         op->target_name = target != NULL ? gs_slice_make(target->region, strlen(target->region)) : op->target_name;
-        return op->value.bytes != NULL ? 0 : GS_ENOMEM;
+        return 0;
     case GS_OP_INSERT:
         op->position = place_insert(state, ops, index, &change->path);
         return 0;
@@ -415,9 +409,6 @@ int gs_import_make_write(const struct gs_core *core, const struct gs_batch_head 
     struct gs_slice detached = gs_core_hides_data(core, event) ? (struct gs_slice){0} : event->detached;
     uint32_t count = 0;
     struct gs_write_change *changes = gs_arena_alloc(arena, event->change_count * sizeof *changes);
-    if (changes == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
         if (gs_change_is_foreign(core, change)) {
@@ -431,9 +422,6 @@ int gs_import_make_write(const struct gs_core *core, const struct gs_batch_head 
             continue;
         }
         struct gs_op *ops = gs_arena_alloc(arena, change->delta.count * sizeof *ops + 1);
-        if (ops == NULL) {
-            return GS_ENOMEM;
-        }
         const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
         struct gs_aggregate *read = NULL;
         const bool must_read = cell != NULL && cell->aggregate == NULL && has_insert(event);
@@ -512,8 +500,8 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     int error =
         gs_import_decode(slice_of(&import->notes[begin->note].records[begin->record]), &command->arena, &head, &events);
     struct gs_write *writes = gs_arena_alloc(&command->arena, WRITES_MAX * sizeof *writes);
-    if (error != 0 || writes == NULL) {
-        return error != 0 ? error : GS_ENOMEM;
+    if (error != 0) {
+        return error;
     }
     for (uint32_t i = first; i < import->item_count && command->request.write.count < WRITES_MAX; i++) {
         struct gs_import_item *item = &import->items[i];
@@ -577,7 +565,7 @@ void gs_import_write_note(const struct gs_import *import, const struct gs_import
     }
 }
 
-int gs_import_save_note(struct gs_core *core, uint32_t number) {
+void gs_import_save_note(struct gs_core *core, uint32_t number) {
     struct gs_import *import = core->import;
     struct gs_import_note *note = &import->notes[number];
     struct gs_buffer bytes = {0};
@@ -587,18 +575,18 @@ int gs_import_save_note(struct gs_core *core, uint32_t number) {
     }
     note->is_unsaved = false;
     if (note->finished) {
-        return 0;
+        return;
     }
-    const bool is_merging = note->is_suspension && !note->is_listed && import->merge.is_pending;
+    const bool is_merging = note->is_suspension && !note->is_listed && gs_merge_is_pending(core);
     note->finished = left == 0 && !is_merging;
     if (note->is_suspension && !is_merging && !note->is_listed) {
-        import->copies.offer_mono_ms = 0; /* until a peer has a copy, the list depends on this disk */
+        gs_lost_copies_hasten(core); /* until a peer has a copy, the list depends on this disk */
     }
     note->is_listed = note->is_suspension && !is_merging;
     if (!note->finished) {
         gs_import_write_note(import, note, &bytes);
     }
-    return gs_update_note(&core->later, note->name, &bytes);
+    gs_update_note(&core->later, note->name, &bytes);
 }
 
 int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], struct gs_slice bytes) {
@@ -609,8 +597,9 @@ int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], 
     if (error != 0 || core->import->note_count == number) {
         return error;
     }
-    error = gs_import_strip(core);
-    return error != 0 ? error : gs_import_save_note(core, number);
+    gs_import_strip(core);
+    gs_import_save_note(core, number);
+    return 0;
 }
 
 /* A region that empties its log lists the events that no peer has confirmed, and one may have received them. */
@@ -620,7 +609,7 @@ static bool has_arrived(const struct gs_core *core, const struct gs_import_item 
            (closed == NULL || item->seq <= closed->final);
 }
 
-int gs_import_settle_merged(struct gs_core *core) {
+void gs_import_settle_merged(struct gs_core *core) {
     struct gs_import *import = core->import;
     for (struct gs_import_item *item = import->items; item != NULL && item < import->items + import->item_count;
          item++) {
@@ -638,32 +627,33 @@ int gs_import_settle_merged(struct gs_core *core) {
             import->done++;
         }
     }
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < import->note_count; i++) {
-        error = import->notes[i].is_suspension && !import->notes[i].is_listed ? gs_import_save_note(core, i) : 0;
+    for (uint32_t i = 0; i < import->note_count; i++) {
+        if (import->notes[i].is_suspension && !import->notes[i].is_listed) {
+            gs_import_save_note(core, i);
+        }
     }
-    return error;
 }
 
 /* A command under way borrows from the records, so they are replaced only when there is none. */
-int gs_import_strip(struct gs_core *core) {
+void gs_import_strip(struct gs_core *core) {
     struct gs_import *import = core->import;
-    int error = gs_held_strip(core);
+    gs_held_strip(core);
     import->must_strip = import->command != NULL;
-    for (uint32_t i = 0; error == 0 && !import->must_strip && i < import->note_count; i++) {
+    for (uint32_t i = 0; !import->must_strip && i < import->note_count; i++) {
         struct gs_import_note *note = &import->notes[i];
         bool any = false;
-        for (uint32_t j = 0; error == 0 && !note->finished && j < note->record_count; j++) {
+        for (uint32_t j = 0; !note->finished && j < note->record_count; j++) {
             struct gs_buffer stripped = {0};
             bool changed = false;
-            error = gs_strip_with_subjects(core, slice_of(&note->records[j]), &stripped, &changed);
+            gs_strip_with_subjects(core, slice_of(&note->records[j]), &stripped, &changed);
             gs_buffer_close(changed ? &note->records[j] : &stripped);
             note->records[j] = changed ? stripped : note->records[j];
             any = any || changed;
         }
-        error = error == 0 && any ? gs_import_save_note(core, i) : error;
+        if (any) {
+            gs_import_save_note(core, i);
+        }
     }
-    return error;
 }
 
 /* Of events that were found, those of other regions: their authors may have found them, too. They would write them
@@ -715,12 +705,12 @@ bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *c
     return false;
 }
 
-static int settle_notes(struct gs_core *core) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->import->note_count; i++) {
-        error = core->import->notes[i].is_suspension ? 0 : gs_import_save_note(core, i);
+static void settle_notes(struct gs_core *core) {
+    for (uint32_t i = 0; i < core->import->note_count; i++) {
+        if (!core->import->notes[i].is_suspension) {
+            gs_import_save_note(core, i);
+        }
     }
-    return error;
 }
 
 /* Writes what goes together with the item at `first`, if anything of it is to be written. */
@@ -730,7 +720,7 @@ static int write_some(struct gs_core *core, uint32_t first, bool again, struct g
     if (import->batch == NULL) {
         import->batch = calloc(WRITES_MAX, sizeof *import->batch);
     }
-    int error = command == NULL || import->batch == NULL ? GS_ENOMEM : make_command(core, first, again, command);
+    int error = make_command(core, first, again, command);
     if (error != 0 || command->request.write.count == 0) {
         gs_command_free(command);
         return error == GS_ENOMEM ? error : 0;
@@ -766,8 +756,8 @@ static void skip_tried(struct gs_import *import) {
 
 int gs_import_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = core->import;
-    if (import->must_strip && gs_import_strip(core) != 0) {
-        return GS_ENOMEM;
+    if (import->must_strip) {
+        gs_import_strip(core);
     }
     if (!gs_import_may_write(core) || import->count > 0 || import->note_count == 0) {
         return 0;
@@ -786,8 +776,10 @@ int gs_import_tick(struct gs_core *core, struct gs_update *update) {
         error = write_some(core, next, again, update);
         next = import->count > 0 || again ? import->item_count : find_next(core, false);
     }
-    for (uint32_t i = 0; error == 0 && !import->merge.is_pending && i < import->note_count; i++) {
-        error = import->notes[i].is_suspension && !import->notes[i].is_listed ? gs_import_save_note(core, i) : 0;
+    for (uint32_t i = 0; error == 0 && !gs_merge_is_pending(core) && i < import->note_count; i++) {
+        if (import->notes[i].is_suspension && !import->notes[i].is_listed) {
+            gs_import_save_note(core, i);
+        }
     }
     return error;
 }
@@ -800,7 +792,7 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
         refuse(core, item, error, gs_error_message(error));
         return;
     }
-    if (command->error != 0 || error == GS_EOVERLOADED || error == GS_ENOMEM) {
+    if (command->error != 0 || error == GS_EOVERLOADED) {
         return; /* tried again */
     }
     bool answered = command->result.write.items[index].replayed &&
@@ -816,7 +808,7 @@ static void take_result(struct gs_core *core, const struct gs_command *command, 
     import->done++;
 }
 
-int gs_import_answered(struct gs_core *core, struct gs_update *update) {
+void gs_import_answered(struct gs_core *core, struct gs_update *update) {
     struct gs_import *import = core->import;
     for (uint32_t i = 0; i < update->answer_count; i++) {
         struct gs_command *command = update->answers[i];
@@ -832,10 +824,15 @@ int gs_import_answered(struct gs_core *core, struct gs_update *update) {
         gs_command_free(command);
         import->command = NULL;
         import->count = 0;
-        int error = import->must_strip ? gs_import_strip(core) : 0;
-        return error == 0 && find_next(core, false) == import->item_count ? settle_notes(core) : error;
+        if (import->must_strip) {
+            gs_import_strip(core);
+        }
+        if (find_next(core, false) != import->item_count) {
+            return;
+        }
+        settle_notes(core);
+        return;
     }
-    return 0;
 }
 
 void gs_import_settle(struct gs_import *import, struct gs_import_item *item) {
@@ -844,12 +841,11 @@ void gs_import_settle(struct gs_import *import, struct gs_import_item *item) {
     *find_counter(import, item) -= 1;
 }
 
-int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
-                      uint64_t last_seq) {
+void gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
+                       uint64_t last_seq) {
     struct gs_import *import = core->import;
     bool has_changed = false;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < import->item_count; i++) {
+    for (uint32_t i = 0; i < import->item_count; i++) {
         struct gs_import_item *item = &import->items[i];
         if (!item->done && gs_import_is_only_listed(item) && item->seq <= last_seq &&
             (note == NULL || note == &import->notes[item->note]) &&
@@ -858,11 +854,10 @@ int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, c
             has_changed = true;
         }
         if (has_changed && (i + 1 == import->item_count || item[1].note != item->note)) {
-            error = gs_import_save_note(core, item->note);
+            gs_import_save_note(core, item->note);
             has_changed = false;
         }
     }
-    return error;
 }
 
 uint32_t gs_import_waiting(const struct gs_import *import) {
@@ -877,7 +872,7 @@ uint32_t gs_import_waiting(const struct gs_import *import) {
 uint32_t gs_import_listed_count(const struct gs_core *core) {
     const struct gs_import *import = core->import;
     uint32_t count = 0;
-    for (uint32_t i = 0; import->refused + import->copies.listed > 0 && i < import->item_count; i++) {
+    for (uint32_t i = 0; import->refused + import->copied_count > 0 && i < import->item_count; i++) {
         count += !import->items[i].done && gs_import_is_only_listed(&import->items[i]) ? 1 : 0;
     }
     return count;
@@ -895,13 +890,10 @@ void gs_import_close(struct gs_core *core) {
     for (uint32_t i = 0; i < import->item_count; i++) {
         free(import->items[i].detail);
     }
-    gs_merge_plan_close(core);
-    gs_buffer_close(&import->merge.batches);
     gs_command_free(import->command);
     free(import->notes);
     free(import->items);
     free(import->batch);
-    gs_table_close(&import->marks);
     gs_arena_close(&import->arena);
 }
 

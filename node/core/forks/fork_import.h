@@ -25,14 +25,13 @@ int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_ba
 /* Makes the idempotency key under which an event without one is written again. No client has such a key. */
 void gs_import_make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_idempotency *ret_key);
 /* Makes the internal write that repeats an event's operations, in `arena`. It omits the changes to foreign aggregates.
- * Returns 0, GS_EUNSUPPORTED if the event names entries whose places are unknown, GS_ENOMEM, or an error of the store.
- */
+ * Returns 0, GS_EUNSUPPORTED if the event names entries whose places are unknown, or an error of the store. */
 int gs_import_make_write(const struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
                          struct gs_arena *arena, struct gs_write *ret_write);
-/* Stores the progress of a note, or removes the note if nothing is left to do or to list. Returns 0 or GS_ENOMEM. */
-int gs_import_save_note(struct gs_core *core, uint32_t number);
-/* Call it when a merge has ended. Lists the events that it has omitted. Returns 0 or GS_ENOMEM. */
-int gs_import_settle_merged(struct gs_core *core);
+/* Stores the progress of a note, or removes the note if nothing is left to do or to list. */
+void gs_import_save_note(struct gs_core *core, uint32_t number);
+/* Call it when a merge has ended. Lists the events that it has omitted. */
+void gs_import_settle_merged(struct gs_core *core);
 int gs_import_tick(struct gs_core *core, struct gs_update *update);
 /* Returns the monotonic time at which to write more events of a discarded fork branch again. That is now if the node's
  * readiness waits for those events and a write is possible, and otherwise UINT64_MAX. */
@@ -49,26 +48,26 @@ bool gs_import_has_work(const struct gs_core *core);
 bool gs_import_is_pending(const struct gs_core *core, const struct gs_command *command);
 /* Handles the response to the internal command that writes the events of a discarded fork branch again. It records the
  * results, and removes the response from `update` because no client waits for it. */
-int gs_import_answered(struct gs_core *core, struct gs_update *update);
+void gs_import_answered(struct gs_core *core, struct gs_update *update);
 /* Returns how many events of discarded fork branches this node has yet to write again. Events that an operator must
  * repeat by hand do not count. */
 uint32_t gs_import_waiting(const struct gs_import *import);
 /* Removes a listed event. gs_lost_copies_tick stores that. */
 void gs_import_settle(struct gs_import *import, struct gs_import_item *item);
 /* Removes the listed events of `note` and `origin` up to `last_seq`. Each of the two may be NULL, for all. Events that
- * are retried automatically remain. Returns 0 or GS_ENOMEM. */
-int gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
-                      uint64_t last_seq);
+ * are retried automatically remain. */
+void gs_import_dismiss(struct gs_core *core, const struct gs_import_note *note, const gs_origin *origin,
+                       uint64_t last_seq);
 void gs_import_write_note(const struct gs_import *import, const struct gs_import_note *note, struct gs_buffer *out);
 /* Lists and stores another region's verified note, without erased data. Does nothing while a write postpones the
- * removal of that data. Returns 0 or GS_ENOMEM. */
+ * removal of that data. */
 int gs_import_add_copy(struct gs_core *core, const uint8_t id[GS_LIST_ID_SIZE], struct gs_slice bytes);
 void gs_import_close(struct gs_core *core);
 
 /* Removes the values of erased aggregates, and the data of erased subjects, from quarantined batches and from the saved
  * records of discarded fork branches, in memory and in their notes. For the latter, this is postponed while a write
- * uses them. Returns 0 or GS_ENOMEM. */
-int gs_import_strip(struct gs_core *core);
+ * uses them. */
+void gs_import_strip(struct gs_core *core);
 
 /* Fills in the statistics about the events of discarded fork branches that this node writes again. */
 void gs_import_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);

@@ -37,14 +37,15 @@ int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const g
     }
     struct gs_vector have = {0};
     struct gs_head before = {.origin = *origin, .seq = seq - 1};
-    int error = gs_vector_copy(&have, &core->log.stored);
-    if (error == 0 && before.seq > 0) {
+    gs_vector_copy(&have, &core->log.stored);
+    int error = 0;
+    if (before.seq > 0) {
         error = gs_vector_set(&have, &before);
-    } else if (error == 0) {
+    } else {
         gs_vector_remove(&have, origin);
     }
     if (error == 0) {
-        error = gs_update_log_read(update, GS_CORE_FORK_READ, &have);
+        gs_update_log_read(update, GS_CORE_FORK_READ, &have);
     }
     gs_vector_close(&have);
     if (error == 0) {
@@ -62,18 +63,18 @@ static void end_search(struct gs_core *core) {
     core->forks->search.active = false;
 }
 
-static int ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
+static void ask(struct gs_core *core, uint64_t seq, struct gs_update *update) {
     struct gs_fork_search *search = &core->forks->search;
     struct gs_buffer message = {0};
     gs_buffer_close(&search->theirs);
     search->asked = seq;
     search->until_mono_ms = core->mono_ms + ANSWER_TIMEOUT_MS;
     gs_message_write_fork_ask(&search->origin, seq, &message);
-    return gs_update_send(update, search->peer, &message);
+    gs_update_send(update, search->peer, &message);
 }
 
 /* Half of what is left. Nothing left: the peer has the history that we have, as far as both go. */
-static int ask_next(struct gs_core *core, struct gs_update *update) {
+static void ask_next(struct gs_core *core, struct gs_update *update) {
     struct gs_fork_search *search = &core->forks->search;
     if (search->low >= search->high) {
         struct gs_peer_state *peer = gs_peer_find(core, search->peer);
@@ -82,13 +83,13 @@ static int ask_next(struct gs_core *core, struct gs_update *update) {
             peer->same_seq = search->low;
         }
         end_search(core);
-        return 0;
+        return;
     }
-    return ask(core, search->low + (search->high - search->low + 1) / 2, update);
+    ask(core, search->low + (search->high - search->low + 1) / 2, update);
 }
 
-static int found(struct gs_core *core, const struct gs_record *ours, const struct gs_record *theirs,
-                 struct gs_update *update) {
+static void found(struct gs_core *core, const struct gs_record *ours, const struct gs_record *theirs,
+                  struct gs_update *update) {
     struct gs_origin_state *origin = gs_registry_find(core, &core->forks->search.origin);
     const struct gs_peer_state *peer = gs_peer_find(core, core->forks->search.peer);
     struct gs_batch_head a, b;
@@ -98,56 +99,60 @@ static int found(struct gs_core *core, const struct gs_record *ours, const struc
     if (proves && peer != NULL) {
         memcpy(origin->other_holder, peer->region, sizeof origin->other_holder);
     }
-    int error = proves ? gs_forks_prove(core, origin, ours, theirs, update) : 0;
+    if (proves) {
+        gs_forks_prove(core, origin, ours, theirs, update);
+    }
     end_search(core);
-    return error;
 }
 
 /* Both records hold the event that was asked for. */
-static int compare(struct gs_core *core, struct gs_slice bytes, struct gs_update *update) {
+static void compare(struct gs_core *core, struct gs_slice bytes, struct gs_update *update) {
     struct gs_fork_search *search = &core->forks->search;
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
     if (parse(bytes, &ours, &a) != 0 || !holds(&a, &search->origin, search->asked) ||
         parse(gs_slice_make(search->theirs.bytes, search->theirs.length), &theirs, &b) != 0) {
         end_search(core);
-        return 0;
+        return;
     }
     if (memcmp(a.hash.bytes, b.hash.bytes, GS_HASH_SIZE) == 0) {
         search->low = gs_batch_last_seq(&a);
-        return ask_next(core, update);
+        ask_next(core, update);
+        return;
     }
     if (a.first_seq == b.first_seq && memcmp(a.prev_hash.bytes, b.prev_hash.bytes, GS_HASH_SIZE) == 0) {
-        return found(core, &ours, &theirs, update);
+        found(core, &ours, &theirs, update);
+        return;
     }
     if (a.first_seq == b.first_seq) {
         search->high = a.first_seq - 1;
-        return ask_next(core, update);
+        ask_next(core, update);
+        return;
     }
     /* They begin apart: somewhere at or before the earlier one's first event. */
     search->high = a.first_seq < b.first_seq ? a.first_seq : b.first_seq;
     if (search->high <= search->low) {
         end_search(core);
-        return 0;
+        return;
     }
-    return ask(core, search->high, update);
+    ask(core, search->high, update);
 }
 
-static int answer_peer(struct gs_core *core, const struct gs_fork_read *read, struct gs_slice bytes,
-                       struct gs_update *update) {
+static void answer_peer(struct gs_core *core, const struct gs_fork_read *read, struct gs_slice bytes,
+                        struct gs_update *update) {
     struct gs_record record;
     struct gs_batch_head head;
     struct gs_buffer bare = {0};
     struct gs_buffer message = {0};
     if (gs_peer_find(core, read->peer) == NULL) {
-        return 0;
+        return;
     }
     if (bytes.length > 0 && parse(bytes, &record, &head) == 0 && holds(&head, &read->origin, read->seq)) {
         gs_forks_write_bare(&record, &bare);
     }
     gs_message_write_fork_say(&read->origin, read->seq, gs_slice_make(bare.bytes, bare.length), &message);
     gs_buffer_close(&bare);
-    return gs_update_send(update, read->peer, &message);
+    gs_update_send(update, read->peer, &message);
 }
 
 /* The event of ours whose batch is one of the proof's, or names one as the one before it; 0: there is none. */
@@ -209,12 +214,14 @@ int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, s
     }
     switch (read.reader) {
     case GS_FORK_READS_FOR_PEER:
-        return answer_peer(core, &read, bytes, update);
+        answer_peer(core, &read, bytes, update);
+        return 0;
     case GS_FORK_READS_FOR_SEARCH:
-        return core->forks->search.active && gs_origin_equal(&core->forks->search.origin, &read.origin) &&
-                       core->forks->search.asked == read.seq && core->forks->search.theirs.length > 0
-                   ? compare(core, bytes, update)
-                   : 0;
+        if (core->forks->search.active && gs_origin_equal(&core->forks->search.origin, &read.origin) &&
+            core->forks->search.asked == read.seq && core->forks->search.theirs.length > 0) {
+            compare(core, bytes, update);
+        }
+        return 0;
     case GS_FORK_READS_FOR_BRANCH:
         note_branch(core, &read, bytes);
         return 0;
@@ -234,7 +241,8 @@ int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
     if (message->seq > stored) {
         struct gs_buffer none = {0};
         gs_message_write_fork_say(&message->origin, message->seq, (struct gs_slice){0}, &none);
-        return gs_update_send(update, peer->id, &none);
+        gs_update_send(update, peer->id, &none);
+        return 0;
     }
     int error = gs_fork_read_begin(core, GS_FORK_READS_FOR_PEER, &message->origin, message->seq, peer->id, update);
     return error == GS_EBUSY ? 0 : error;
@@ -251,17 +259,16 @@ int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const s
     }
     if (message->record_count == 0) { /* its history ends before that */
         search->high = search->asked - 1;
-        return ask_next(core, update);
+        ask_next(core, update);
+        return 0;
     }
     if (parse(message->records[0], &record, &head) != 0 || !holds(&head, &search->origin, search->asked)) {
         end_search(core);
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     gs_forks_write_bare(&record, &search->theirs);
-    if (search->theirs.failed != 0) {
-        return GS_ENOMEM;
-    }
     int error = gs_fork_read_begin(core, GS_FORK_READS_FOR_SEARCH, &search->origin, search->asked, peer->id, update);
     if (error == GS_EBUSY) {
         end_search(core); /* begun again with the next tick */
@@ -329,10 +336,7 @@ int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
                                           .peer = peer->id,
                                           .high = ours->seq < theirs ? ours->seq : theirs,
                                           .turn = turn};
-        int error = ask(core, search->high, update);
-        if (error != 0) {
-            return error;
-        }
+        ask(core, search->high, update);
     }
     return 0;
 }

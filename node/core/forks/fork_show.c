@@ -6,11 +6,12 @@
 #include "node/core/forks/fork_import.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
-#include "node/core/forks/lost_copies.h"
-#include "node/core/forks/lost_writes.h"
 #include "node/core/forks/private.h"
-#include "node/core/forks/repeat.h"
+#include "node/core/forks/removed_events.h"
 #include "node/core/log/base.h"
+#include "node/core/lost/lost_copies.h"
+#include "node/core/lost/repeat.h"
+#include "node/core/merge/lost_writes.h"
 #include "node/core/origins/merged.h"
 #include "node/core/origins/registry.h"
 #include "node/core/receive/causal.h"
@@ -73,7 +74,7 @@ static void report_branches(struct gs_report *report, const struct gs_origin_sta
 static void report_waiters(struct gs_report *report, struct gs_fork_report *fork) {
     const struct gs_core *core = report->core;
     fork->waiters = gs_report_array(report, core->origins.count, sizeof *fork->waiters);
-    for (uint32_t i = 0; fork->waiters != NULL && i < core->origins.count; i++) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->waiting == NULL || !gs_origin_equal(&origin->waiting->blocker.origin, &fork->origin)) {
             continue;
@@ -222,7 +223,7 @@ static void list_rejection(struct listing *listing, struct gs_slice bytes, uint3
     listing->batch = must_copy ? gs_report_slice(report, bytes) : listing->batch;
     struct gs_head id = {.origin = listing->head.origin, .seq = event->seq};
     /* A second return can list the copy that an interrupted one has made. */
-    report->error = gs_merged_find_original(report->core, &id.origin, &id.seq) != 0 ? GS_ENOMEM : report->error;
+    gs_merged_find_original(report->core, &id.origin, &id.seq);
     result->rejections[result->rejection_count++] = (struct gs_import_rejection){
         .region = gs_report_origin(report, &id.origin),
         .origin = id.origin,
@@ -270,10 +271,10 @@ static bool has_event_id(const struct gs_core *core, const struct gs_import_item
     struct gs_head id = {.origin = item->origin, .seq = item->seq};
     char origin[2 * GS_ORIGIN_SIZE + 1];
     char text[sizeof origin + sizeof "-18446744073709551615"];
-    const int error = gs_merged_find_original(core, &id.origin, &id.seq);
+    gs_merged_find_original(core, &id.origin, &id.seq);
     snprintf(text, sizeof text, "%s-%llu", sodium_bin2hex(origin, sizeof origin, id.origin.bytes, GS_ORIGIN_SIZE),
              (unsigned long long)id.seq);
-    return error == 0 && gs_slice_is(wanted, text);
+    return gs_slice_is(wanted, text);
 }
 
 static int plan_repeat(struct gs_core *core, struct gs_command *command) {
@@ -299,14 +300,15 @@ static int plan_repeat(struct gs_core *core, struct gs_command *command) {
     if (index < import->item_count) {
         return gs_repeat_plan(core, (uint32_t)index, &command->arena, &command->result.forks.repeat);
     }
-    return gs_lost_copies_save(core); /* the operator has finished */
+    gs_lost_copies_save(core);
+    return 0; /* the operator has finished */
 }
 
 static bool is_shown(const struct gs_core *core, const struct gs_origin_state *origin) {
     return origin->forked || gs_decision_find(core, &origin->origin) != NULL;
 }
 
-static int answer_all(const struct gs_core *core, struct gs_command *command) {
+static void answer_all(const struct gs_core *core, struct gs_command *command) {
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_forks_result *result = &command->result.forks;
     *result = (struct gs_forks_result){
@@ -322,16 +324,12 @@ static int answer_all(const struct gs_core *core, struct gs_command *command) {
         }
     }
     report_imports(&report, &command->request.forks, result);
-    return report.error;
 }
 
-static int make_choice(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_command *command) {
+static void make_choice(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_command *command) {
     struct gs_message message;
     struct gs_batch_head heads[2];
     struct gs_fork_choice *choice = gs_arena_alloc(&command->arena, sizeof *choice);
-    if (choice == NULL) {
-        return GS_ENOMEM;
-    }
     *choice = (struct gs_fork_choice){.decided = gs_decision_find(core, &origin->origin) != NULL};
     if (gs_forks_read_proof(origin, &message, heads)) {
         for (int i = 0; i < 2; i++) {
@@ -354,7 +352,6 @@ static int make_choice(const struct gs_core *core, const struct gs_origin_state 
     }
     choice->importer_known = gs_trust_find_region(core->config.trust, importer) != NULL;
     command->result.forks.choice = choice;
-    return 0;
 }
 
 static int answer_one(const struct gs_core *core, struct gs_command *command) {
@@ -368,19 +365,30 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
             const struct gs_fork_report fork = report_fork(&report, &origin->origin);
             command->result.forks.items = gs_arena_copy(&command->arena, &fork, sizeof fork);
             command->result.forks.count = 1;
-            return report.error != 0 || command->result.forks.items == NULL ? GS_ENOMEM
-                                                                            : make_choice(core, origin, command);
+            make_choice(core, origin, command);
+            return 0;
         }
     }
     return GS_ENOTFOUND;
 }
 
-int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
     const struct gs_forks_request *request = &command->request.forks;
-    command->error = request->dismissed_seq > 0 ? gs_lost_copies_dismiss(core, request->id, request->dismissed_seq)
-                     : request->plans_repeat    ? plan_repeat(core, command)
-                     : request->id.length > 0   ? answer_one(core, command)
-                                                : answer_all(core, command);
-    return gs_update_answer(update, command);
+    if (request->dismissed_seq > 0) {
+        gs_lost_copies_dismiss(core, request->id, request->dismissed_seq);
+        command->error = 0;
+    } else {
+        if (request->plans_repeat) {
+            command->error = plan_repeat(core, command);
+        } else {
+            if (request->id.length > 0) {
+                command->error = answer_one(core, command);
+            } else {
+                answer_all(core, command);
+                command->error = 0;
+            }
+        }
+    }
+    gs_update_answer(update, command);
 }

@@ -80,8 +80,8 @@ int gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const s
     }
     gs_forks_write_bare(record, &origin->evidence);
     gs_forks_freeze(core, origin);
-    if (origin->evidence.failed != 0 || update == NULL) {
-        return origin->evidence.failed;
+    if (update == NULL) {
+        return 0;
     }
     gs_causal_clear(core, origin);
     return gs_forks_read(core, update);
@@ -110,14 +110,15 @@ int gs_forks_read(struct gs_core *core, struct gs_update *update) {
         }
         struct gs_vector have = {0};
         struct gs_head head = {.origin = origin->origin, .seq = before > 0 ? before : 1};
-        int error = gs_vector_copy(&have, &core->log.stored);
-        if (error == 0 && before > 0) {
+        gs_vector_copy(&have, &core->log.stored);
+        int error = 0;
+        if (before > 0) {
             error = gs_vector_set(&have, &head);
-        } else if (error == 0) {
+        } else {
             gs_vector_remove(&have, &origin->origin);
         }
         if (error == 0) {
-            error = gs_update_log_read(update, GS_CORE_OWN_READ, &have);
+            gs_update_log_read(update, GS_CORE_OWN_READ, &have);
         }
         gs_vector_close(&have);
         if (error != 0) {
@@ -129,18 +130,18 @@ int gs_forks_read(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
-static int send_proof(const struct gs_origin_state *origin, gs_peer peer, struct gs_update *update) {
+static void send_proof(const struct gs_origin_state *origin, gs_peer peer, struct gs_update *update) {
     if (origin->proof.length > GS_MESSAGE_BYTES_MAX) {
-        return 0; /* two batches of the greatest size: everybody finds that fork for itself */
+        return; /* two batches of the greatest size: everybody finds that fork for itself */
     }
     struct gs_buffer message = {0};
     gs_buffer_append(&message, origin->proof.bytes, origin->proof.length);
-    return gs_update_send_in(update, peer, GS_LANE_FRESH, &message);
+    gs_update_send_in(update, peer, GS_LANE_FRESH, &message);
 }
 
 /* Keeps the proof and passes it on. */
-static int keep_proof(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *a,
-                      const struct gs_record *b, gs_peer source, struct gs_update *update) {
+static void keep_proof(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *a,
+                       const struct gs_record *b, gs_peer source, struct gs_update *update) {
     struct gs_buffer records[2] = {{0}, {0}};
     gs_buffer_close(&origin->proof);
     origin->located = stand_at_point(a, b);
@@ -149,7 +150,6 @@ static int keep_proof(struct gs_core *core, struct gs_origin_state *origin, cons
     gs_forks_write_bare(b, &records[1]);
     gs_message_write_fork(gs_slice_make(records[0].bytes, records[0].length),
                           gs_slice_make(records[1].bytes, records[1].length), &origin->proof);
-    int error = records[0].failed != 0 || records[1].failed != 0 || origin->proof.failed != 0 ? GS_ENOMEM : 0;
     gs_buffer_close(&records[0]);
     gs_buffer_close(&records[1]);
     gs_buffer_close(&origin->evidence);
@@ -157,24 +157,23 @@ static int keep_proof(struct gs_core *core, struct gs_origin_state *origin, cons
         gs_forks_freeze(core, origin);
         gs_causal_clear(core, origin);
     }
-    if (error == 0 && !core->mode.recovering) {
+    if (!core->mode.recovering) {
         char name[GS_NOTE_NAME_MAX + 1];
         struct gs_buffer note = {0};
         make_note_name(&origin->origin, name);
         gs_buffer_append(&note, origin->proof.bytes, origin->proof.length);
-        error = gs_update_note(&core->later, name, &note);
+        gs_update_note(&core->later, name, &note);
     }
-    for (uint32_t i = 0; error == 0 && update != NULL && i < core->peers.count; i++) {
+    for (uint32_t i = 0; update != NULL && i < core->peers.count; i++) {
         if (core->peers.list[i].id != source) {
-            error = send_proof(origin, core->peers.list[i].id, update);
+            send_proof(origin, core->peers.list[i].id, update);
         }
     }
-    return error;
 }
 
-int gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *a,
-                   const struct gs_record *b, struct gs_update *update) {
-    return keep_proof(core, origin, a, b, 0, update);
+void gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *a,
+                    const struct gs_record *b, struct gs_update *update) {
+    keep_proof(core, origin, a, b, 0, update);
 }
 
 int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -195,14 +194,14 @@ int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, s
                     ? GS_EFORMAT
                     : gs_fork_check(&a, &b, &origin->key);
     if (error == 0) {
-        error = keep_proof(core, origin, &ours, &theirs, 0, update);
+        keep_proof(core, origin, &ours, &theirs, 0, update);
     } else {
         core->stats.forks--;
         origin->forked = false; /* no contradiction after all: what there is of it will be met again */
         error = 0;
     }
     gs_buffer_close(&evidence);
-    return error != 0 ? error : gs_forks_read(core, update);
+    return gs_forks_read(core, update);
 }
 
 /* Takes over a proof: 0, also if it is known already; GS_EFORMAT, GS_ESIGNATURE, GS_EUNTRUSTED, GS_ENOMEM. */
@@ -225,7 +224,10 @@ static int take_proof(struct gs_core *core, struct gs_slice first, struct gs_sli
     if (error == 0) {
         error = gs_fork_check(&a, &b, &origin->key);
     }
-    return error != 0 ? error : keep_proof(core, origin, &records[0], &records[1], source, update);
+    if (error == 0) {
+        keep_proof(core, origin, &records[0], &records[1], source, update);
+    }
+    return error;
 }
 
 int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
@@ -236,7 +238,8 @@ int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const str
     }
     if (error != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     return core->origins.self->forked ? gs_core_reincarnate(core) : 0;
 }
@@ -277,21 +280,16 @@ bool gs_forks_part(const struct gs_core *core, const struct gs_vector *vector) {
     return false;
 }
 
-int gs_forks_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    int told = gs_decisions_tell(core, peer, update);
-    if (told != 0 || core->stats.forks == 0 ||
-        (peer->forks_mono_ms != 0 && core->mono_ms - peer->forks_mono_ms < TELL_AGAIN_MS)) {
-        return told;
+void gs_forks_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+    gs_decisions_tell(core, peer, update);
+    if (core->stats.forks == 0 || (peer->forks_mono_ms != 0 && core->mono_ms - peer->forks_mono_ms < TELL_AGAIN_MS)) {
+        return;
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->forked && origin->proof.length > 0 && !gs_forks_known_by(peer, &origin->origin)) {
-            int error = send_proof(origin, peer->id, update);
-            if (error != 0) {
-                return error;
-            }
+            send_proof(origin, peer->id, update);
             peer->forks_mono_ms = core->mono_ms;
         }
     }
-    return 0;
 }

@@ -27,8 +27,8 @@ int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const str
 int gs_forks_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Replaces the proof that the origin has forked. The new proof consists of the verified, conflicting log records `a`
  * and `b`. */
-int gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *a,
-                   const struct gs_record *b, struct gs_update *update);
+void gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *a,
+                    const struct gs_record *b, struct gs_update *update);
 /* Appends a log record to `out` with only its signed batch. It omits the data stored beside the batch, which the proof
  * of a fork does not need. */
 void gs_forks_write_bare(const struct gs_record *record, struct gs_buffer *out);
@@ -39,8 +39,8 @@ bool gs_forks_part(const struct gs_core *core, const struct gs_vector *vector);
 /* True if the peer has reported that it rejects the origin's batches because of a fork. */
 bool gs_forks_known_by(const struct gs_peer_state *peer, const gs_origin *origin);
 /* Sends a peer the fork proofs that it lacks. */
-int gs_forks_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
-int gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_forks_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
+void gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Decodes the headers of the two conflicting batches that prove the origin's fork. The caller closes `message`. Returns
  * false if there is no proof. `origin` may be NULL. */
 bool gs_forks_read_proof(const struct gs_origin_state *origin, struct gs_message *message,

@@ -25,7 +25,7 @@ struct gs_old_deps {
 /* Returns 0 if all old dependencies of `writer`'s batch are satisfied, or GS_EGAP if the batch must wait for a log
  * read. Requires gs_causal_ready. */
 int gs_old_deps_verify(struct gs_core *core, struct gs_origin_state *writer, const struct gs_batch_head *head);
-/* Requests the next log read. Returns 0 or GS_ENOMEM. */
+/* Requests the next log read. */
 int gs_old_deps_step(struct gs_core *core, struct gs_update *update);
 /* True if the pending GS_CORE_FORK_READ is this module's. The causal queue must be drained after its result. */
 bool gs_old_deps_is_reading(const struct gs_core *core);

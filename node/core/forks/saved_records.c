@@ -23,9 +23,7 @@ static int extend_chain(struct verification *all, const struct gs_batch_head *he
     if (at < all->count && !gs_run_continues(&all->tails[at], head)) {
         return GS_ECHAIN;
     }
-    if (gs_array_grow(NULL, &all->tails, at, &all->capacity, 4, sizeof *head) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &all->tails, at, &all->capacity, 4, sizeof *head);
     all->tails[at] = *head;
     all->count += at == all->count ? 1 : 0;
     all->events += head->count;
@@ -82,7 +80,7 @@ static int read_note(struct gs_slice note, struct verification *all) {
     return error != 0 ? error : gs_reader_finish(&reader);
 }
 
-int gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trust, const struct gs_key_pair *keys) {
+void gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trust, const struct gs_key_pair *keys) {
     struct verification all = {0};
     const int error = read_note(gs_slice_make(note->bytes, note->length), &all);
     for (uint32_t i = 0; error == 0 && i < all.count; i++) {
@@ -92,7 +90,6 @@ int gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trus
         }
     }
     free(all.tails);
-    return error == GS_ENOMEM ? error : 0;
 }
 
 int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, const gs_cluster *cluster,
@@ -109,5 +106,5 @@ int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, 
         error = error == 0 && memcmp(&tail->cluster, cluster, sizeof *cluster) != 0 ? GS_ECLUSTER : error;
     }
     free(all.tails);
-    return error == 0 || error == GS_ENOMEM || error == GS_EUNTRUSTED || error == GS_ECLUSTER ? error : GS_ECORRUPT;
+    return error == 0 || error == GS_EUNTRUSTED || error == GS_ECLUSTER ? error : GS_ECORRUPT;
 }

@@ -16,11 +16,11 @@ enum {
 
 /* A note may end with a batch whose signature a relay has corrupted, and that a later batch has covered (gossip/run.h).
  * This replaces such signatures with the node's *endorsement*, so the records must come straight from its own log. A
- * malformed note stays unchanged. Returns 0 or GS_ENOMEM. */
-int gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trust, const struct gs_key_pair *keys);
+ * malformed note stays unchanged. */
+void gs_saved_records_endorse(struct gs_buffer *note, const struct gs_trust *trust, const struct gs_key_pair *keys);
 /* Verifies the note's layout, each origin's hash chain and signature, and the data beside the batches. Revoked keys and
- * erased values are valid, and so are endorsements, unless the note `is_copy` from a peer. Returns 0, GS_ENOMEM,
- * GS_EUNTRUSTED if `trust` lacks an author's key, GS_ECLUSTER for intact records of another cluster, or GS_ECORRUPT. */
+ * erased values are valid, and so are endorsements, unless the note `is_copy` from a peer. Returns 0, GS_EUNTRUSTED if
+ * `trust` lacks an author's key, GS_ECLUSTER for intact records of another cluster, or GS_ECORRUPT. */
 int gs_saved_records_verify(struct gs_slice note, const struct gs_trust *trust, const gs_cluster *cluster,
                             bool is_copy);
 

@@ -38,7 +38,7 @@ int gs_homes_admit(const struct gs_core *core, struct gs_slice type, struct gs_p
     const char *region = home != NULL && home->wanted ? NULL : gs_homes_find_absent(core, &why);
     return region == NULL ? 0
                           : gs_problem_set(problem, GS_EHOME, "/writes",
-                                           "every region must confirm new homes, but %s %s; see docs/homes.md, "
+                                           "every region must confirm new homes, but %s %s; see docs/guides/homes.md, "
                                            "\"Enable or disable homes\"",
                                            region, why);
 }

@@ -48,10 +48,11 @@ static bool is_greater(struct gs_home_step_taken a, struct gs_home_step_taken b)
 }
 
 /* Reads all declarations for the type as a map, which the caller closes. */
-static int read_steps(const struct gs_core *core, struct gs_slice type, struct gs_buffer *ret_map) {
+static void read_steps(const struct gs_core *core, struct gs_slice type, struct gs_buffer *ret_map) {
     const struct gs_cell *cell = gs_cell_find(core, gs_slice_make(GS_HOMES_TYPE, strlen(GS_HOMES_TYPE)), type);
-    return cell != NULL && gs_aggregate_exists(cell->aggregate) ? gs_aggregate_write_value(cell->aggregate, ret_map)
-                                                                : 0;
+    if (cell != NULL && gs_aggregate_exists(cell->aggregate)) {
+        gs_aggregate_write_value(cell->aggregate, ret_map);
+    }
 }
 
 const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type) {
@@ -76,15 +77,9 @@ enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice ty
 
 struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type) {
     struct gs_home_type *home = calloc(1, sizeof *home + type.length);
-    if (home == NULL) {
-        return NULL;
-    }
     memcpy(home->name, type.bytes, type.length);
     home->entry.key = gs_slice_make(home->name, type.length);
-    if (gs_table_insert(&core->homes->types, &home->entry) != 0) {
-        free(home);
-        return NULL;
-    }
+    gs_table_insert(&core->homes->types, &home->entry);
     return home;
 }
 
@@ -117,7 +112,7 @@ static uint32_t find_missing(const struct gs_core *core, struct gs_slice map, st
     return missing;
 }
 
-static int refresh(struct gs_core *core, struct gs_slice type) {
+static void refresh(struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
     struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes->types, type);
     struct gs_buffer steps = {0};
@@ -125,12 +120,11 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
     char key[GS_MEMBER_ID_SIZE];
     bool wanted = rules != NULL && rules->at_home;
     bool shown = gs_home_step_of(core, type) == GS_HOME_OWNED; /* state documents name their homes */
-    int error = read_steps(core, type, &steps);
-    if (error == 0 && home == NULL && (wanted || steps.length > 0)) {
+    read_steps(core, type, &steps);
+    if (home == NULL && (wanted || steps.length > 0)) {
         home = gs_home_type_add(core, type);
-        error = home != NULL ? 0 : GS_ENOMEM;
     }
-    if (error == 0 && home != NULL) {
+    if (home != NULL) {
         struct gs_slice map = gs_slice_make(steps.bytes, steps.length);
         home->wanted = wanted;
         home->ours = read_step(gs_map_get(map, (const char *)gs_member_id(&core->config.keys.public_key, key).bytes));
@@ -151,19 +145,21 @@ static int refresh(struct gs_core *core, struct gs_slice type) {
         gs_waits_wake(core);
     }
     gs_buffer_close(&steps);
-    return error;
 }
 
-int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell) {
+void gs_homes_follow(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_slice type = gs_cell_type(cell);
-    return gs_slice_is(type, GS_SCHEMA_TYPE) || gs_slice_is(type, GS_HOMES_TYPE) ? refresh(core, gs_cell_id(cell)) : 0;
+    if (gs_slice_is(type, GS_SCHEMA_TYPE) || gs_slice_is(type, GS_HOMES_TYPE)) {
+        refresh(core, gs_cell_id(cell));
+    }
 }
 
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions) {
     const struct gs_home_type *home = gs_home_type_find(core, type);
     struct gs_buffer steps = {0};
     uint32_t missing = 0;
-    if (home != NULL && home->wanted && home->ours.step != GS_HOME_OWNED && read_steps(core, type, &steps) == 0) {
+    if (home != NULL && home->wanted && home->ours.step != GS_HOME_OWNED) {
+        read_steps(core, type, &steps);
         struct gs_home_step_taken wanted = home->ours;
         wanted.step = wanted.step == GS_HOME_NONE ? GS_HOME_KNOWS : wanted.step;
         wanted.round = home->greatest.round;
@@ -207,13 +203,10 @@ static struct gs_home_step_taken find_next(const struct gs_core *core, const str
     return ours;
 }
 
-int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home,
-                      struct gs_home_step_taken *ret_next) {
+void gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home,
+                       struct gs_home_step_taken *ret_next) {
     struct gs_buffer steps = {0};
-    int error = read_steps(core, home->entry.key, &steps);
-    if (error == 0) {
-        *ret_next = find_next(core, home, gs_slice_make(steps.bytes, steps.length));
-    }
+    read_steps(core, home->entry.key, &steps);
+    *ret_next = find_next(core, home, gs_slice_make(steps.bytes, steps.length));
     gs_buffer_close(&steps);
-    return error;
 }

@@ -15,30 +15,23 @@ bool gs_home_is_only_told(const struct gs_home_type *home) {
             home->greatest.step < GS_HOME_OWNED);
 }
 
-int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
+void gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     const struct gs_table *types = &core->homes->types;
-    int error = 0;
-    for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL && error == 0;
-         it = gs_table_next(types, it)) {
+    for (struct gs_table_entry *it = gs_table_next(types, NULL); it != NULL; it = gs_table_next(types, it)) {
         const struct gs_home_type *home = (const struct gs_home_type *)it;
         struct gs_buffer message = {0};
         if (home->wanted && home->greatest.step == GS_HOME_OWNED) {
             gs_message_write_owned(&(struct gs_owned_word){.type = it->key, .round = home->greatest.round}, &message);
-            error = gs_update_send(update, peer->id, &message);
+            gs_update_send(update, peer->id, &message);
         }
     }
-    return error;
 }
 
-int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word) {
+void gs_homes_told(struct gs_core *core, const struct gs_owned_word *word) {
     struct gs_home_type *home = (struct gs_home_type *)gs_table_find(&core->homes->types, word->type);
     if (home == NULL && core->homes->types.count >= GS_HOME_TOLD_MAX) {
-        return 0;
+        return;
     }
     home = home != NULL ? home : gs_home_type_add(core, word->type);
-    if (home == NULL) {
-        return GS_ENOMEM;
-    }
     home->told_round = word->round > home->told_round ? word->round : home->told_round;
-    return 0;
 }

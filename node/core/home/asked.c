@@ -21,20 +21,12 @@ struct gs_home_wanted *gs_home_find_wanted(const struct gs_homes_asked *asked, s
 }
 
 struct gs_home_wanted *gs_home_add_wanted(struct gs_homes_asked *asked, struct gs_slice type, struct gs_slice id) {
-    if (gs_array_reserve((void **)&asked->all, &asked->capacity, asked->count, sizeof(struct gs_home_wanted *)) != 0) {
-        return NULL;
-    }
+    gs_array_reserve((void **)&asked->all, &asked->capacity, asked->count, sizeof(struct gs_home_wanted *));
     struct gs_home_wanted *wanted = malloc(sizeof *wanted + type.length + 1 + id.length);
-    if (wanted == NULL) {
-        return NULL;
-    }
     *wanted =
         (struct gs_home_wanted){.place = asked->count, .name = gs_home_name(type, id), .type_length = type.length};
     wanted->entry.key = gs_cell_key(type, id, wanted->key);
-    if (gs_table_insert(&asked->table, &wanted->entry) != 0) {
-        free(wanted);
-        return NULL;
-    }
+    gs_table_insert(&asked->table, &wanted->entry);
     asked->all[asked->count++] = wanted;
     return wanted;
 }
@@ -77,9 +69,6 @@ static void note_question(const struct gs_core *core, struct gs_home_wanted *wan
     struct gs_home_ask *ask = find_ask(wanted, &question->asker);
     if (ask == NULL) {
         ask = malloc(sizeof *ask);
-        if (ask == NULL) {
-            return;
-        }
         *ask = (struct gs_home_ask){.next = wanted->asks, .asker = question->asker, .since_ms = UINT64_MAX};
         wanted->asks = ask;
     }

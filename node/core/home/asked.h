@@ -30,6 +30,7 @@ struct gs_home_wanted {
     char lender[GS_REGION_NAME_MAX + 1]; /* the region that has lent the home, or "" */
     bool is_missed;                      /* this region has needed the home during the loan */
     bool is_claimed;                     /* a claim has succeeded, but the record does not show that yet */
+    char named[GS_REGION_NAME_MAX + 1];  /* with `is_claimed`: the region that the write has named as the home, or "" */
     uint64_t linger_mono_ms;             /* the loan does not end before this time */
     size_t type_length;
     uint8_t key[];
@@ -38,7 +39,7 @@ struct gs_home_wanted {
 /* Returns the entry of a home, or NULL. */
 struct gs_home_wanted *gs_home_find_wanted(const struct gs_homes_asked *asked, struct gs_slice type,
                                            struct gs_slice id);
-/* Adds an entry for a home that has none. Returns NULL when out of memory. */
+/* Adds an entry for a home that has none. */
 struct gs_home_wanted *gs_home_add_wanted(struct gs_homes_asked *asked, struct gs_slice type, struct gs_slice id);
 /* Unlinks and frees the request at `*link`. */
 void gs_home_drop_ask(struct gs_home_ask **link);

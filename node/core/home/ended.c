@@ -11,16 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int end_soon(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+static void end_soon(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
     struct gs_homes *homes = core->homes;
     if (gs_home_step_of(core, type) != GS_HOME_OWNED || homes->ended_count == GS_HOME_ENDED_MAX) {
-        return 0;
+        return;
     }
     if (homes->ended == NULL) {
         homes->ended = calloc(GS_HOME_ENDED_MAX, sizeof *homes->ended);
-    }
-    if (homes->ended == NULL) {
-        return GS_ENOMEM;
     }
     struct gs_home_ended *ended = &homes->ended[(homes->ended_head + homes->ended_count++) % GS_HOME_ENDED_MAX];
     *ended = (struct gs_home_ended){.due_mono_ms = core->mono_ms + GS_HOME_END_MS,
@@ -28,7 +25,6 @@ static int end_soon(struct gs_core *core, struct gs_slice type, struct gs_slice 
                                     .id_length = (uint8_t)id.length};
     memcpy(ended->names, type.bytes, type.length);
     memcpy(ended->names + type.length, id.bytes, id.length);
-    return 0;
 }
 
 bool gs_home_aggregate_exists(const struct gs_cell *cell) {
@@ -36,19 +32,21 @@ bool gs_home_aggregate_exists(const struct gs_cell *cell) {
            (cell->aggregate != NULL ? gs_aggregate_exists(cell->aggregate) : cell->listed || cell->expired);
 }
 
-int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell) {
+void gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell) {
     bool stays = core->homes->types.count == 0 || core->mode.recovering || gs_home_aggregate_exists(cell);
-    return stays ? 0 : end_soon(core, gs_cell_type(cell), gs_cell_id(cell));
-}
-
-int gs_home_end_if_unused(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    return gs_home_aggregate_exists(gs_cell_find(core, type, id)) ? 0 : end_soon(core, type, id);
-}
-
-int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write) {
-    int error = 0;
-    for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
-        error = gs_home_end_if_unused(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
+    if (!stays) {
+        end_soon(core, gs_cell_type(cell), gs_cell_id(cell));
     }
-    return error;
+}
+
+void gs_home_end_if_unused(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    if (!gs_home_aggregate_exists(gs_cell_find(core, type, id))) {
+        end_soon(core, type, id);
+    }
+}
+
+void gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write) {
+    for (uint32_t i = 0; i < write->change_count; i++) {
+        gs_home_end_if_unused(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
+    }
 }

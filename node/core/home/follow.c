@@ -24,17 +24,14 @@ bool gs_follow_covers(const struct gs_core *core, struct gs_slice type) {
            gs_volatile_ttl_ms(core, type) == 0;
 }
 
-static int enqueue(struct gs_core *core, struct gs_cell *cell) {
+static void enqueue(struct gs_core *core, struct gs_cell *cell) {
     struct gs_follow *follow = core->follow;
     if (cell->follow_queued || !gs_follow_covers(core, gs_cell_type(cell))) {
-        return 0;
+        return;
     }
-    if (gs_array_reserve((void **)&follow->queue, &follow->capacity, follow->count, sizeof(struct gs_cell *)) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&follow->queue, &follow->capacity, follow->count, sizeof(struct gs_cell *));
     follow->queue[follow->count++] = cell;
     cell->follow_queued = true;
-    return 0;
 }
 
 /* The value of gs_cell.spender for the origin's region; 0 if it cannot be recorded. */
@@ -46,11 +43,11 @@ static uint8_t number_spender(struct gs_core *core, const gs_origin *origin) {
             return (uint8_t)(i + 1);
         }
     }
-    if (state == NULL || follow->spender_count == UINT8_MAX ||
-        gs_array_reserve((void **)&follow->spenders, &follow->spender_capacity, follow->spender_count,
-                         sizeof *follow->spenders) != 0) {
+    if (state == NULL || follow->spender_count == UINT8_MAX) {
         return 0;
     }
+    gs_array_reserve((void **)&follow->spenders, &follow->spender_capacity, follow->spender_count,
+                     sizeof *follow->spenders);
     follow->spenders[follow->spender_count++] = state->key;
     return (uint8_t)follow->spender_count;
 }
@@ -89,14 +86,17 @@ static struct use find_use(const struct gs_delta *delta) {
     return use;
 }
 
-int gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+void gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     if (core->config.trust->count < 2 ||
         (core->mode.recovering && gs_hlc_ms(delta->clock) + RECENT_MS < core->now_ms)) {
-        return 0;
+        return;
     }
     if (!cell->has_redo_list && !gs_aggregate_exists(cell->aggregate)) {
         cell->spender = 0;
-        return gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell)) != NULL ? enqueue(core, cell) : 0;
+        if (gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell)) != NULL) {
+            enqueue(core, cell);
+        }
+        return;
     }
     const struct use use = find_use(delta);
     const bool is_created = !cell->listed && !cell->expired;
@@ -109,36 +109,40 @@ int gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs
     const bool is_news = is_created || may_have_grants != cell->may_have_grants || (use.spends && !cell->spender_holds);
     cell->spender = spender;
     cell->may_have_grants = may_have_grants;
-    return is_news && may_have_grants && spender != 0 ? enqueue(core, cell) : 0;
+    if (is_news && may_have_grants && spender != 0) {
+        enqueue(core, cell);
+    }
 }
 
-int gs_follow_record_changed(struct gs_core *core, struct gs_cell *cell) {
+void gs_follow_record_changed(struct gs_core *core, struct gs_cell *cell) {
     cell->spender_holds = false;
     /* The pool of a dropped counter may now be this region's to spend. */
-    int error = cell->leaves_rights ? gs_spend_restored(core, cell) : 0;
-    return error != 0 || cell->version == 0 ? error : enqueue(core, cell);
+    if (cell->leaves_rights) {
+        gs_spend_restored(core, cell);
+    }
+    if (cell->version != 0) {
+        enqueue(core, cell);
+    }
 }
 
-int gs_follow_ask(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_keeper *keeper,
-                  uint64_t since_ms, struct gs_update *update) {
+void gs_follow_ask(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_keeper *keeper,
+                   uint64_t since_ms, struct gs_update *update) {
     if (!keeper->follows || keeper->origin == NULL || keeper->origin == core->origins.self ||
         !gs_follow_covers(core, type)) {
-        return 0;
+        return;
     }
     const struct gs_peer_state *holder = gs_relay_peer(core, &keeper->origin->key);
     const bool asks_all = gs_home_is_on_the_move(core, gs_home_name(type, id)); /* it may leave before the request */
     const struct gs_home_question question = {
         .asker = core->origins.self->origin, .since_ms = since_ms, .type = type, .id = id};
-    int error = 0;
-    for (uint32_t i = 0; holder != NULL && i < gs_relay_peer_count(core) && error == 0; i++) {
+    for (uint32_t i = 0; holder != NULL && i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer == holder || asks_all) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
-            error = gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update);
+            gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update);
         }
     }
-    return error;
 }
 
 bool gs_follow_may_hand_over(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {

@@ -29,17 +29,17 @@ struct gs_update;
  * spent. This applies to types that are neither internal nor volatile, and have no homes. */
 bool gs_follow_covers(const struct gs_core *core, struct gs_slice type);
 /* Records which region last created the aggregate (`cell`) or spent from it. Call it after applying `delta`, but before
- * updating `cell->listed`. Returns 0 or GS_ENOMEM. */
-int gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
+ * updating `cell->listed`. */
+void gs_follow_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 /* Schedules a check of which region should draw the grants of the aggregate (`cell`). Call it after a change to the
- * aggregate's home record, which names the region that may draw them. Returns 0 or GS_ENOMEM. */
-int gs_follow_record_changed(struct gs_core *core, struct gs_cell *cell);
+ * aggregate's home record, which names the region that may draw them. */
+void gs_follow_record_changed(struct gs_core *core, struct gs_cell *cell);
 /* Asks a peer for the aggregate's home record, whose holder may draw grants from the pool. The aggregate need not
  * exist. `keeper` comes from gs_keeper_find, and `since_ms` is the wall-clock arrival time of the client's request.
  * Sends nothing unless `keeper->follows` is set and `keeper->origin` is a connected peer. The caller repeats the call
- * while it waits. Returns 0 or GS_ENOMEM. */
-int gs_follow_ask(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_keeper *keeper,
-                  uint64_t since_ms, struct gs_update *update);
+ * while it waits. */
+void gs_follow_ask(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_keeper *keeper,
+                   uint64_t since_ms, struct gs_update *update);
 /* Decides how to serve a region that needs grants which are still in the aggregate's pool. True means that the region
  * gets the home record, which lets it draw from the pool itself. False means that it gets only a share of the
  * rights. */

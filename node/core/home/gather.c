@@ -327,25 +327,25 @@ static int locate_homes(struct gathering *gathering, uint32_t index) {
 
 /* A home that moves often could always leave before the request arrives. The request then goes to all peers, so that
  * the next holder already has it. */
-static int ask(struct gathering *gathering, const struct home *home, struct gs_update *update) {
+static void ask(struct gathering *gathering, const struct home *home, struct gs_update *update) {
     struct gs_core *core = gathering->core;
     struct gs_peer_state *holder = gs_relay_peer(core, &home->holder->key); /* NULL while the link reconnects */
     uint64_t name = gs_home_name(home->type, home->id);
     struct gs_home_need *need = gs_home_need_find(gathering->command, name);
     uint64_t mark = mark_of(core, home);
     if (need->asked == mark && gs_origin_equal(&need->asked_of, &home->holder->origin)) {
-        return 0;
+        return;
     }
     if (is_large(gathering->command) &&
         gs_homes_comes_first(core, name, &core->origins.self->origin, gathering->command->progress.write.since_ms)) {
-        return 0; /* an older local write requests it; duplicates from many batches would fill the links */
+        return; /* an older local write requests it; duplicates from many batches would fill the links */
     }
     const bool is_move = is_operators_move(home);
     if (!is_move && gs_laggard_defers(core, home->type, home->id, need)) {
         const uint64_t retry_mono_ms =
             core->mono_ms + (is_large(gathering->command) ? GS_WAIT_RETRY_MS : BACKLOG_RETRY_MS);
         gathering->look_mono_ms = retry_mono_ms < gathering->look_mono_ms ? retry_mono_ms : gathering->look_mono_ms;
-        return 0;
+        return;
     }
     need->asked = mark;
     need->asked_of = home->holder->origin;
@@ -357,16 +357,17 @@ static int ask(struct gathering *gathering, const struct home *home, struct gs_u
                                               .type = home->type,
                                               .id = home->id,
                                               .borrows = borrows};
-    int error = holder != NULL ? gs_laggard_confirm(core, holder, &home->holder->origin, update) : 0;
-    for (uint32_t i = 0; i < gs_relay_peer_count(core) && error == 0; i++) {
+    if (holder != NULL) {
+        gs_laggard_confirm(core, holder, &home->holder->origin, update);
+    }
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer == holder || all) {
             struct gs_buffer message = {0};
             gs_message_write_home(&question, &message);
-            error = gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update); /* must not overtake a transfer */
+            gs_relay_ask(core, peer, GS_LANE_FRESH, &message, update); /* must not overtake a transfer */
         }
     }
-    return error;
 }
 
 static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_update *update) {
@@ -376,20 +377,19 @@ static int ask_for_write(struct gathering *gathering, uint32_t index, struct gs_
         struct home home;
         if (is_concerned(gathering->core, write, i, &home)) {
             error = locate_home(gathering, &home);
-            error =
-                error == 0 && !home.here && !home.away && home.holder != NULL ? ask(gathering, &home, update) : error;
+            if (error == 0 && !home.here && !home.away && home.holder != NULL) {
+                ask(gathering, &home, update);
+            }
         }
     }
     return error;
 }
 
 /* The pings reveal an unresponsive holder even while its link is still open. */
-static int ping_all(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; i < gs_relay_peer_count(core) && error == 0; i++) {
-        error = gs_paths_ping(core, gs_relay_peer_at(core, i), update);
+static void ping_all(struct gs_core *core, struct gs_update *update) {
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        gs_paths_ping(core, gs_relay_peer_at(core, i), update);
     }
-    return error;
 }
 
 /* Requests a home at once if it has moved or is newly missing. Periodically requests all missing homes, including those
@@ -407,7 +407,9 @@ static int ask_for_all(struct gathering *gathering, uint32_t first, uint32_t end
     }
     if (again) {
         command->progress.write.home_ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
-        error = error != 0 ? error : ping_all(core, update);
+        if (error == 0) {
+            ping_all(core, update);
+        }
     }
     return error;
 }
@@ -435,8 +437,8 @@ int gs_homes_gather(struct gs_core *core, struct gs_command *command, uint32_t f
     if (error != 0 || gathering.refused || gathering.missing == 0) {
         return gs_gate_unless(error, gathering.refused ? GS_GATE_DONE : GS_GATE_PASS);
     }
-    error = gs_homes_stand_in_line(core, command);
-    error = error != 0 ? error : ask_for_all(&gathering, first, end, update);
+    gs_homes_stand_in_line(core, command);
+    error = ask_for_all(&gathering, first, end, update);
     if (command->progress.write.home_mono_ms == 0) {
         command->progress.write.home_mono_ms = core->mono_ms;
         core->homes->waits++;

@@ -120,12 +120,11 @@ struct gs_home_moves {
 
 /* agree.c coordinates the members when a type switches to homes. */
 /* Updates a type's progress in switching to homes, if the changed aggregate (`cell`) holds the type's schema or the
- * members' progress. Call it after the change. Returns 0 or GS_ENOMEM. */
-int gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);
+ * members' progress. Call it after the change. */
+void gs_homes_follow(struct gs_core *core, const struct gs_cell *cell);
 /* Returns the state of the type's switch to homes, or NULL if the type never had homes. */
 const struct gs_home_type *gs_home_type_find(const struct gs_core *core, struct gs_slice type);
-/* Starts tracking the switch to homes of a type that is not tracked yet. Returns the new entry, which the core owns, or
- * NULL when out of memory. */
+/* Starts tracking the switch to homes of a type that is not tracked yet. Returns the new entry, which the core owns. */
 struct gs_home_type *gs_home_type_add(struct gs_core *core, struct gs_slice type);
 /* False while this node may not respond as a home. That is when it may not write as one, except that it needs no store.
  */
@@ -134,8 +133,9 @@ bool gs_homes_may_decide(const struct gs_core *core);
  * schema, because the switch takes several steps. */
 enum gs_home_step gs_home_step_of(const struct gs_core *core, struct gs_slice type);
 /* Sets `*ret_next` to the step that this node must announce next in switching a type to homes, or to its current step
- * if it cannot advance. Returns 0 or GS_ENOMEM. */
-int gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home, struct gs_home_step_taken *ret_next);
+ * if it cannot advance. */
+void gs_home_next_step(const struct gs_core *core, const struct gs_home_type *home,
+                       struct gs_home_step_taken *ret_next);
 /* Stores in `ret_regions` the names of up to `max` regions for which the type's switch to homes is waiting, and returns
  * their number. The names are valid until the trust file changes. */
 uint32_t gs_homes_missing(const struct gs_core *core, struct gs_slice type, uint32_t max, const char **ret_regions);
@@ -151,9 +151,9 @@ bool gs_homes_are_needed(const struct gs_core *core, const char **ret_awaited);
 
 /* announce.c informs peers of the types that have homes. */
 /* gs_homes_tell sends a newly connected peer the types that have homes, and gs_homes_told handles that message from a
- * peer. Both return 0 or GS_ENOMEM. */
-int gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
-int gs_homes_told(struct gs_core *core, const struct gs_owned_word *word);
+ * peer. */
+void gs_homes_tell(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
+void gs_homes_told(struct gs_core *core, const struct gs_owned_word *word);
 /* True if a peer has reported that the type has homes, but the local log does not show that yet. */
 bool gs_home_is_only_told(const struct gs_home_type *home);
 
@@ -166,7 +166,7 @@ struct gs_slice gs_home_record_type(struct gs_slice type, char ret_type[GS_ID_BY
 /* Returns the internal aggregate that records the home of `type`/`id`, or NULL if no origin has ever held that home. */
 struct gs_cell *gs_home_record(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Returns 0 if the aggregate's home can be looked up without blocking on the store. Otherwise requests an asynchronous
- * load of the evicted home record, and returns GS_EBUSY or GS_ENOMEM. */
+ * load of the evicted home record, and returns GS_EBUSY. */
 int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Sets `*ret_holder` to the origin that is the aggregate's home, or to NULL if there is none. If that origin is
  * drained, the result is the origin that has taken over for it. An evicted home record is loaded, which blocks. Returns
@@ -216,11 +216,11 @@ bool gs_home_is_down(const struct gs_core *core, const struct gs_origin_state *h
 uint64_t gs_homes_turn_ms(const struct gs_core *core);
 /* Registers the homes that all remaining writes of a command need, before the command waits. Until it resumes, it has
  * priority for those homes over newer commands. Without this, a batch would have to acquire a home again for each
- * event. Returns 0 or GS_ENOMEM. */
-int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
+ * event. */
+void gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command);
 /* Call when a new run has replaced the write of an action's call. The command keeps its priority for the homes of
- * earlier runs, so that a function which alternates between aggregates finishes. Returns 0 or GS_ENOMEM. */
-int gs_homes_extend_needs(const struct gs_core *core, struct gs_command *command);
+ * earlier runs, so that a function which alternates between aggregates finishes. */
+void gs_homes_extend_needs(const struct gs_core *core, struct gs_command *command);
 /* Looks up a home among those that a waiting command needs. `name` is the home's hash from gs_home_name. Returns an
  * entry in the command's arena, or NULL if none of its writes needs the home. */
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name);
@@ -231,12 +231,11 @@ bool gs_homes_comes_first(const struct gs_core *core, uint64_t name, const gs_or
 /* newest.c serves reads that must include every write that the aggregate's home has made. */
 /* Delays a read that asks for an aggregate's newest state until this region has the latest events of the aggregate's
  * home. Returns true if it has taken the command, which then waits or was rejected, and false if the read can proceed.
- * `*ret_error` is 0 or an error that is fatal to the core. */
-bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error);
+ */
+bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 int gs_home_head_word(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *word,
                       struct gs_update *update);
-/* Responds to the peers' queries about homes that were waiting for evicted home records, if those are now loaded.
- * Returns 0 or GS_ENOMEM. */
+/* Responds to the peers' queries about homes that were waiting for evicted home records, if those are now loaded. */
 int gs_homes_loaded(struct gs_core *core, struct gs_update *update);
 
 /* show.c reports homes in API responses. */
@@ -247,7 +246,7 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 /* Handles GS_COMMAND_HOME, which reports an aggregate's home and whether its type has finished switching to homes. With
  * `move_to`, it first checks that the home could move to that region, and fails if, for example, the region is
  * unreachable or drained. It does not move the home. */
-int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* asked.c records other regions' requests for homes. */
 int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
@@ -257,22 +256,21 @@ void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice
 void gs_homes_close(struct gs_core *core);
 
 /* moves.c tracks the recent moves of homes, to detect contention. */
-/* Call this after applying `delta` to the aggregate `record`. If the delta has moved a home, it records the move.
- * Returns 0 or GS_ENOMEM. */
-int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta);
+/* Call this after applying `delta` to the aggregate `record`. If the delta has moved a home, it records the move. */
+void gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta);
 /* Returns the monotonic time before which this region does not transfer the home, or 0 if the home is not contended. */
 uint64_t gs_home_stays_until(const struct gs_core *core, uint64_t name);
 /* True if the home has moved between any two regions within GS_HOME_BACK_MS. */
 bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name);
 
 /* ended.c schedules the release of the homes of deleted aggregates. */
-/* If a change has deleted the aggregate (`cell`), schedules the release of its home. Returns 0 or GS_ENOMEM. */
-int gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
-/* Schedules the release of a home if its aggregate does not exist. Returns 0 or GS_ENOMEM. */
-int gs_home_end_if_unused(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* If a change has deleted the aggregate (`cell`), schedules the release of its home. */
+void gs_homes_look_at(struct gs_core *core, const struct gs_cell *cell);
+/* Schedules the release of a home if its aggregate does not exist. */
+void gs_home_end_if_unused(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Schedules the release of the homes that a write acquired for aggregates that do not exist. Call it after a write that
- * changed nothing. Returns 0 or GS_ENOMEM. */
-int gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);
+ * changed nothing. */
+void gs_homes_look_at_unused(struct gs_core *core, const struct gs_write *write);
 /* True if the aggregate exists, even if it is evicted or has expired. `cell` may be NULL. */
 bool gs_home_aggregate_exists(const struct gs_cell *cell);
 

@@ -27,11 +27,11 @@ static bool is_protected(const struct gs_core *core, struct gs_slice type, struc
            (lender == NULL || strcmp(lender, core->origins.self->region) != 0);
 }
 
-static int send_stored(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
-                       struct gs_update *update) {
+static void send_stored(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
+                        struct gs_update *update) {
     struct gs_buffer message = {0};
     gs_message_write_stored(word, &message);
-    return gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
+    gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
 /* Returns the last event of this node that the peer is known to have stored. */
@@ -62,7 +62,8 @@ static int check_peer(struct gs_core *core, struct gs_peer_state *peer, struct g
     }
     peer->awaited = (struct gs_stored_word){.asks = true, .origin = *self, .seq = stored};
     peer->awaited_mono_ms = core->mono_ms;
-    return send_stored(core, peer, &peer->awaited, update) != 0 ? GS_ENOMEM : GS_EBUSY;
+    send_stored(core, peer, &peer->awaited, update);
+    return GS_EBUSY;
 }
 
 int gs_laggard_admit(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_home_ask *ask,
@@ -79,7 +80,8 @@ int gs_laggard_admit(struct gs_core *core, struct gs_slice type, struct gs_slice
     struct gs_buffer message = {0};
     gs_message_write_declined(
         &(struct gs_home_question){.asker = ask->asker, .since_ms = ask->since_ms, .type = type, .id = id}, &message);
-    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update) != 0 ? GS_ENOMEM : error;
+    gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+    return error;
 }
 
 /* A fast store may always have many bytes pending, so a request waits only for those that were there before it. */
@@ -103,14 +105,14 @@ bool gs_laggard_defers(const struct gs_core *core, struct gs_slice type, struct 
     return true;
 }
 
-int gs_laggard_confirm(struct gs_core *core, struct gs_peer_state *peer, const gs_origin *holder,
-                       struct gs_update *update) {
+void gs_laggard_confirm(struct gs_core *core, struct gs_peer_state *peer, const gs_origin *holder,
+                        struct gs_update *update) {
     const struct gs_stored_word word = {.origin = *holder, .seq = gs_vector_seq(&core->log.stored, holder)};
     if (word.seq == 0 || word.seq == peer->volunteered_seq) {
-        return 0;
+        return;
     }
     peer->volunteered_seq = word.seq;
-    return send_stored(core, peer, &word, update);
+    send_stored(core, peer, &word, update);
 }
 
 void gs_laggard_note_declined(struct gs_core *core, const struct gs_home_question *question) {

@@ -33,9 +33,9 @@ int gs_laggard_admit(struct gs_core *core, struct gs_slice type, struct gs_slice
  * too long. */
 bool gs_laggard_defers(const struct gs_core *core, struct gs_slice type, struct gs_slice id, struct gs_home_need *need);
 /* Tells `holder` how many of its events this node has stored, unless that is known there. Call it before a request,
- * which then needs no second round trip. Returns 0 or GS_ENOMEM. */
-int gs_laggard_confirm(struct gs_core *core, struct gs_peer_state *peer, const gs_origin *holder,
-                       struct gs_update *update);
+ * which then needs no second round trip. */
+void gs_laggard_confirm(struct gs_core *core, struct gs_peer_state *peer, const gs_origin *holder,
+                        struct gs_update *update);
 /* Handles the message by which a holder declines a request of this node. */
 void gs_laggard_note_declined(struct gs_core *core, const struct gs_home_question *question);
 /* True if the command's request for the home `name` was declined recently. */

@@ -76,26 +76,24 @@ static bool is_held_for_another(struct gs_core *core, struct gs_slice type, stru
             (gs_home_recorded_holder(core, type, id, &holder) == 0 && holder != core->origins.self));
 }
 
-int gs_loans_claim(struct gs_core *core, const struct gs_write *write) {
+void gs_loans_claim(struct gs_core *core, const struct gs_write *write) {
     struct gs_homes_asked *asked = &core->homes->asked;
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *it = &write->changes[i];
-        if (!is_held_for_another(core, it->aggregate_type, it->aggregate_id)) {
+        if (it->home.length == 0 && !is_held_for_another(core, it->aggregate_type, it->aggregate_id)) {
             continue;
         }
         struct gs_home_wanted *wanted = gs_home_find_wanted(asked, it->aggregate_type, it->aggregate_id);
         wanted = wanted != NULL ? wanted : gs_home_add_wanted(asked, it->aggregate_type, it->aggregate_id);
-        if (wanted == NULL) {
-            return GS_ENOMEM;
-        }
         wanted->is_claimed = true;
+        const struct gs_slice named = it->home.length > 0 ? it->home : gs_slice_make("", 0);
+        (void)snprintf(wanted->named, sizeof wanted->named, "%.*s", (int)named.length, (const char *)named.bytes);
         gs_home_make_due(asked, wanted);
         struct gs_cell *cell = gs_cell_find(core, it->aggregate_type, it->aggregate_id);
         if (cell != NULL) {
             gs_cell_drop_view(core, cell); /* it names the lender */
         }
     }
-    return 0;
 }
 
 struct share {
@@ -130,19 +128,16 @@ static int64_t find_surplus(const struct gs_delta *delta, const struct gs_change
     return surplus;
 }
 
-int gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta) {
+void gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta) {
     for (uint32_t i = 0; i < delta->count; i++) {
         struct gs_change *draw = (struct gs_change *)&delta->changes[i];
         struct share share = {.origin = &delta->origin};
         if (draw->kind != GS_OP_DRAW) {
             continue;
         }
-        if (gs_aggregate_visit_rights_below(aggregate, &draw->path, find_share, &share) < 0) {
-            return GS_ENOMEM;
-        }
+        (void)gs_aggregate_visit_rights_below(aggregate, &draw->path, find_share, &share);
         draw->by -= find_surplus(delta, draw, share.rights);
     }
-    return 0;
 }
 
 /* Returns the lender that the record names, which points into `value`, or an empty slice. */
@@ -158,16 +153,15 @@ static struct gs_slice read_lender(const struct gs_cell *record, struct gs_buffe
 bool gs_loan_is_recorded(const struct gs_cell *record) {
     struct gs_slice type;
     struct gs_buffer value = {0};
-    const bool is_recorded =
-        gs_home_names(gs_cell_type(record), &type) && (read_lender(record, &value).length > 0 || value.failed != 0);
+    const bool is_recorded = gs_home_names(gs_cell_type(record), &type) && read_lender(record, &value).length > 0;
     gs_buffer_close(&value);
     return is_recorded;
 }
 
-int gs_loans_follow(struct gs_core *core, const struct gs_cell *record) {
+void gs_loans_follow(struct gs_core *core, const struct gs_cell *record) {
     struct gs_slice type;
     if (!gs_home_names(gs_cell_type(record), &type)) {
-        return 0;
+        return;
     }
     struct gs_homes_asked *asked = &core->homes->asked;
     struct gs_buffer value = {0};
@@ -190,9 +184,7 @@ int gs_loans_follow(struct gs_core *core, const struct gs_cell *record) {
         wanted->is_missed = false;
         wanted->linger_mono_ms = 0;
     }
-    const int error = lender.length > 0 && wanted == NULL ? GS_ENOMEM : value.failed;
     gs_buffer_close(&value);
-    return error;
 }
 
 void gs_loan_note_missed(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

@@ -29,16 +29,16 @@ bool gs_loan_is_wanted(const struct gs_core *core, const struct gs_command *comm
                        const struct gs_write_change *change);
 /* Returns the region to which the aggregate's home must return, or NULL. Valid until the next event is applied. */
 const char *gs_loan_lender(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* True if the aggregate, which must be in memory, is a home record that names a lender, or if memory runs out. */
+/* True if the aggregate, which must be in memory, is a home record that names a lender. */
 bool gs_loan_is_recorded(const struct gs_cell *record);
 /* Reduces each draw of a delta, which was just prepared against `aggregate`, to what the delta spends. The rest of the
- * pool then returns with the home. Returns 0 or GS_ENOMEM. */
-int gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta);
-/* Call after the state of an aggregate has changed, which may be a home record. Returns 0 or GS_ENOMEM. */
-int gs_loans_follow(struct gs_core *core, const struct gs_cell *record);
+ * pool then returns with the home. */
+void gs_loan_limit_draws(const struct gs_aggregate *aggregate, struct gs_delta *delta);
+/* Call after the state of an aggregate has changed, which may be a home record. */
+void gs_loans_follow(struct gs_core *core, const struct gs_cell *record);
 /* Call when a write that claims has succeeded, before its response is rendered. Its homes become this region's own at
- * the end of the step, and so in the same commit. Returns 0 or GS_ENOMEM. */
-int gs_loans_claim(struct gs_core *core, const struct gs_write *write);
+ * the end of the step, and so in the same commit. A change that names a home sends it there instead. */
+void gs_loans_claim(struct gs_core *core, const struct gs_write *write);
 /* Records that a write or timer of this region needs a home that is elsewhere. If the home is on loan, its return then
  * counts as contention, so that it stays for a while and a series of loans cannot starve the lender. */
 void gs_loan_note_missed(struct gs_core *core, struct gs_slice type, struct gs_slice id);
@@ -51,6 +51,8 @@ void gs_loans_note_result(struct gs_core *core, const struct gs_write *write, in
 int gs_home_lend(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to);
 /* Ends the loan of a home that this node holds, and transfers the home to the lender if possible. */
 int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id);
+/* The same for a home that need not be on loan, and for any region. */
+int gs_home_send(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *region);
 /* Like gs_home_adopt, but also ends the home's loan, if any. Writes up to two events. */
 int gs_home_keep(struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Like gs_home_keep, for a write that is already in the open commit. Begins a further batch if necessary. */

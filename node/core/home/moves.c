@@ -32,12 +32,9 @@ bool gs_home_is_on_the_move(const struct gs_core *core, uint64_t name) {
     return moves != NULL && is_lately(core, moves->moved_mono_ms);
 }
 
-static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from, const gs_origin *to) {
+static void note_move(struct gs_core *core, uint64_t name, const gs_origin *from, const gs_origin *to) {
     if (core->homes->moves == NULL) {
         core->homes->moves = calloc(GS_HOME_MOVES_KEPT, sizeof *core->homes->moves);
-    }
-    if (core->homes->moves == NULL) {
-        return GS_ENOMEM;
     }
     struct gs_home_moves *moves = &core->homes->moves[name % GS_HOME_MOVES_KEPT];
     if (moves->name != name) {
@@ -54,35 +51,33 @@ static int note_move(struct gs_core *core, uint64_t name, const gs_origin *from,
         core->homes->went++;
         core->homes->transfer_commit = core->log.open.number;
     }
-    return 0;
 }
 
 /* A loan that the lender has not missed is no contention. Only the lender can release the home of a write that has
  * failed to create its aggregate. The loan is still listed here, because gs_loans_follow runs later. */
-static int note_return(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
+static void note_return(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *to) {
     const struct gs_home_wanted *loan = gs_home_find_wanted(&core->homes->asked, type, id);
     if (loan == NULL || !gs_origin_equal(to, &core->origins.self->origin) ||
         strcmp(loan->lender, core->origins.self->region) != 0) {
-        return 0;
+        return;
     }
     if (!loan->is_missed) {
         core->homes->moves[loan->name % GS_HOME_MOVES_KEPT].level = 0;
     }
-    return gs_home_end_if_unused(core, type, id);
+    gs_home_end_if_unused(core, type, id);
 }
 
-int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta) {
+void gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const struct gs_delta *delta) {
     struct gs_slice type;
     if (core->mode.recovering || !gs_home_names(gs_cell_type(record), &type)) {
-        return 0;
+        return;
     }
-    int error = 0;
-    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
+    for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         if (change->kind == GS_OP_TRANSFER) {
             gs_home_changed(core, type, gs_cell_id(record), &change->target);
-            error = note_move(core, gs_home_name(type, gs_cell_id(record)), &delta->origin, &change->target);
-            error = error != 0 ? error : note_return(core, type, gs_cell_id(record), &change->target);
+            note_move(core, gs_home_name(type, gs_cell_id(record)), &delta->origin, &change->target);
+            note_return(core, type, gs_cell_id(record), &change->target);
         } else if (change->kind == GS_OP_TAKEOVER && gs_origin_equal(&delta->origin, &core->origins.self->origin)) {
             core->homes->inherited++;
         }
@@ -90,10 +85,11 @@ int gs_homes_notice(struct gs_core *core, const struct gs_cell *record, const st
     gs_home_changed(core, type, gs_cell_id(record), NULL);
     /* The aggregate's view names its home, and may be cached even if the state is evicted. */
     struct gs_cell *shown = gs_cell_find(core, type, gs_cell_id(record));
-    error = error == 0 && shown != NULL ? gs_follow_record_changed(core, shown) : error;
-    if (error == 0 && shown != NULL && gs_home_type_find(core, type) != NULL) {
-        gs_cell_drop_view(core, shown);
-        error = gs_group_touch(core, shown);
+    if (shown != NULL) {
+        gs_follow_record_changed(core, shown);
     }
-    return error;
+    if (shown != NULL && gs_home_type_find(core, type) != NULL) {
+        gs_cell_drop_view(core, shown);
+        gs_group_touch(core, shown);
+    }
 }

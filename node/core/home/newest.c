@@ -62,8 +62,8 @@ static bool is_newest(const struct gs_core *core, const struct gs_command *comma
            (is_known || gs_vector_seq(&core->origins.applied, &said->origin) > said->seq);
 }
 
-static int reject(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
-                  struct gs_update *update) {
+static void reject(struct gs_core *core, struct gs_command *command, const struct gs_origin_state *home,
+                   struct gs_update *update) {
     core->homes->refused++;
     command->error = GS_EHOME;
     command->home = home != NULL ? gs_home_show_unreachable(core, home) : (struct gs_home_shown){0};
@@ -76,11 +76,12 @@ static int reject(struct gs_core *core, struct gs_command *command, const struct
     gs_problem_set(&command->problem, GS_EHOME, "newest",
                    "the aggregate's home %s %s; omit newest to read the local replica",
                    home != NULL ? home->region : "(not yet assigned)", why);
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }
 
 /* Retries use the same query number, so a delayed response still counts. */
-static int ask(struct gs_core *core, struct gs_command *command, struct gs_peer_state *peer, struct gs_update *update) {
+static void ask(struct gs_core *core, struct gs_command *command, struct gs_peer_state *peer,
+                struct gs_update *update) {
     struct gs_buffer message = {0};
     struct gs_read_progress *newest = &command->progress.read;
     newest->ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
@@ -89,21 +90,20 @@ static int ask(struct gs_core *core, struct gs_command *command, struct gs_peer_
                                       .type = command->request.read.keys[0].aggregate_type,
                                       .id = command->request.read.keys[0].aggregate_id};
     gs_message_write_head(&word, &message);
-    return gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
+    gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
 /* Returns true if it has taken the command. */
-bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
     struct gs_read_progress *newest = &command->progress.read;
-    *ret_error = 0;
     if (!command->request.read.newest || newest->is_over ||
         gs_home_step_of(core, command->request.read.keys[0].aggregate_type) < GS_HOME_STOPS) {
         return false;
     }
     if (gs_peer_lease_has_lapsed(core)) {
         command->error = gs_peer_lease_refuse(core, &command->problem);
-        *ret_error = gs_update_answer(update, command);
+        gs_update_answer(update, command);
         return true;
     }
     const struct gs_origin_state *home = find_home(core, &command->request.read.keys[0]);
@@ -130,11 +130,11 @@ bool gs_home_holds_read(struct gs_core *core, struct gs_command *command, struct
         home != NULL && home != core->origins.self && !gs_detector_hears(core, peer) && gs_home_is_down(core, home);
     if (gone || core->mono_ms >= newest->until_mono_ms || core->mono_ms >= silent_mono_ms ||
         !gs_homes_may_wait(core, command)) {
-        *ret_error = reject(core, command, home, update);
+        reject(core, command, home, update);
         return true;
     }
     if (able && core->mono_ms >= newest->ask_mono_ms) {
-        *ret_error = ask(core, command, peer, update);
+        ask(core, command, peer, update);
     }
     if (home != NULL) {
         const struct gs_read_key *key = command->request.read.keys;
@@ -152,11 +152,11 @@ static uint64_t last_written(const struct gs_core *core) {
 
 /* A query that finds no room is dropped: the peer repeats it. */
 static void defer(struct gs_homes *homes, const struct gs_peer_state *peer, const struct gs_head_word *question) {
-    if (homes->deferred_count == GS_HOME_DEFERRED_MAX ||
-        gs_array_reserve((void **)&homes->deferred, &homes->deferred_capacity, homes->deferred_count,
-                         sizeof *homes->deferred) != 0) {
+    if (homes->deferred_count == GS_HOME_DEFERRED_MAX) {
         return;
     }
+    gs_array_reserve((void **)&homes->deferred, &homes->deferred_capacity, homes->deferred_count,
+                     sizeof *homes->deferred);
     struct gs_home_deferred *deferred = &homes->deferred[homes->deferred_count++];
     *deferred = (struct gs_home_deferred){.peer = peer->id,
                                           .number = question->number,
@@ -182,7 +182,8 @@ static int respond(struct gs_core *core, struct gs_peer_state *peer, const struc
                                       .origin = core->origins.self->origin,
                                       .seq = last_written(core)};
     gs_message_write_head(&word, &message);
-    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+    gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+    return 0;
 }
 
 int gs_home_head_word(struct gs_core *core, struct gs_peer_state *peer, const struct gs_head_word *word,

@@ -35,16 +35,13 @@ static uint32_t fold_needs(struct gs_home_need *needs, uint32_t count) {
 }
 
 /* Lists every aggregate that the command changes, because a type may get homes while the command waits. */
-static int list_needs(const struct gs_core *core, struct gs_command *command) {
+static void list_needs(const struct gs_core *core, struct gs_command *command) {
     const uint32_t earlier = command->progress.write.need_count;
     uint32_t count = earlier;
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         count += command->request.write.writes[i].change_count;
     }
     struct gs_home_need *needs = gs_arena_alloc(&command->arena, ((size_t)count + 1) * sizeof *needs);
-    if (needs == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < earlier; i++) {
         needs[i] = command->progress.write.needs[i];
     }
@@ -58,25 +55,25 @@ static int list_needs(const struct gs_core *core, struct gs_command *command) {
     }
     command->progress.write.needs = needs;
     command->progress.write.need_count = fold_needs(needs, count);
-    return 0;
 }
 
-int gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
+void gs_homes_stand_in_line(const struct gs_core *core, struct gs_command *command) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
-    int error = core->homes->types.count > 0 && command->progress.write.needs == NULL ? list_needs(core, command) : 0;
+    if (core->homes->types.count > 0 && command->progress.write.needs == NULL) {
+        list_needs(core, command);
+    }
     command->progress.write.in_line = command->progress.write.needs != NULL;
-    return error;
 }
 
-int gs_homes_extend_needs(const struct gs_core *core, struct gs_command *command) {
+void gs_homes_extend_needs(const struct gs_core *core, struct gs_command *command) {
     const struct gs_write *write = command->request.write.writes;
     for (uint32_t i = 0; command->progress.write.needs != NULL && i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
         if (gs_home_need_find(command, gs_home_name(change->aggregate_type, change->aggregate_id)) == NULL) {
-            return list_needs(core, command);
+            list_needs(core, command);
+            return;
         }
     }
-    return 0;
 }
 
 struct gs_home_need *gs_home_need_find(const struct gs_command *command, uint64_t name) {

@@ -41,8 +41,8 @@ int gs_home_load(struct gs_core *core, struct gs_slice type, struct gs_slice id)
     if (record == NULL || record->aggregate != NULL) {
         return 0;
     }
-    int error = gs_cold_ask(core, record);
-    return error != 0 ? error : GS_EBUSY;
+    gs_cold_ask(core, record);
+    return GS_EBUSY;
 }
 
 uint64_t gs_home_name(struct gs_slice type, struct gs_slice id) {

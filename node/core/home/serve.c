@@ -115,8 +115,12 @@ static int serve(struct gs_core *core, struct gs_home_wanted *wanted, struct gs_
         return error;
     }
     if (wanted->is_claimed) {
-        error = gs_home_claim(core, type_of(wanted), id_of(wanted));
+        error = wanted->named[0] != '\0' ? gs_home_send(core, type_of(wanted), id_of(wanted), wanted->named)
+                                         : gs_home_claim(core, type_of(wanted), id_of(wanted));
         wanted->is_claimed = error != 0;
+        if (error == 0 && wanted->named[0] != '\0') {
+            gs_waits_wake(core); /* as in transfer */
+        }
         if (error == 0) {
             gs_home_make_due(&core->homes->asked, wanted); /* for the requests of other regions */
         }

@@ -82,27 +82,28 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
     }
 }
 
-int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_HOME);
     const struct gs_home_type *home = gs_home_type_find(core, command->request.home.type);
     if ((home == NULL || !home->wanted) && !command->request.home.of_pools) {
         command->error = GS_ENOTFOUND;
         gs_problem_set(&command->problem, GS_ENOTFOUND, "aggregateType",
                        "aggregates of this type have no homes: the schema does not set \"writes\":\"home\"");
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
     command->error = command->request.home.move_to.length > 0 ? admit_move(core, command) : 0;
     if (command->error == GS_EBUSY) {
         command->error = 0;
         gs_waits_add(core, command, update);
-        return 0;
+        return;
     }
     if (command->error != 0) {
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
-    int error = 0;
-    if (gs_cold_holds_home(core, command, update, &error) || error != 0) {
-        return error;
+    if (gs_cold_holds_home(core, command, update)) {
+        return;
     }
     struct gs_report report = {.core = core, .arena = &command->arena};
     const struct gs_home_request *request = &command->request.home;
@@ -113,8 +114,8 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
         *result = (struct gs_home_result){
             .region = gs_report_text(&report, keeper.origin != NULL ? keeper.origin->region : NULL),
             .is_agreed = gs_keepers_are_agreed(core)};
-        command->error = report.error;
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
     result->missing_count = gs_homes_missing(core, request->type, GS_HOME_MISSING_MAX, result->missing);
     for (uint32_t i = 0; i < result->missing_count; i++) {
@@ -124,6 +125,5 @@ int gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_
         find_home(core, request->type, request->id, &report, result);
     }
     result->is_agreed = gs_home_step_of(core, request->type) == GS_HOME_OWNED;
-    command->error = report.error;
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }

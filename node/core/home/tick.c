@@ -35,7 +35,7 @@ static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_st
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    int error = gs_write_own(core, &write);
     gs_buffer_close(&value);
     return error;
 }
@@ -65,9 +65,9 @@ static void drop_lost_round(struct gs_core *core, struct gs_home_type *home) {
 
 static int take_step(struct gs_core *core, struct gs_home_type *home) {
     struct gs_home_step_taken next = home->ours;
-    int error = gs_home_next_step(core, home, &next);
+    gs_home_next_step(core, home, &next);
     bool moves = next.round != home->ours.round || next.step != home->ours.step;
-    return error == 0 && moves ? declare(core, home->entry.key, next) : error;
+    return moves ? declare(core, home->entry.key, next) : 0;
 }
 
 enum { PER_TICK = 64 };

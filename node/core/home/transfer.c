@@ -89,7 +89,7 @@ static int write_loan(struct gs_core *core, struct gs_slice type, struct gs_slic
     gs_write_str(&name, lender, strlen(lender));
     const struct gs_op ops[] = {{.kind = GS_OP_SET, .path = end_loan.path, .value = {name.bytes, name.length}},
                                 make_transfer(to)};
-    const int error = name.failed != 0 ? GS_ENOMEM : write_ops(core, type, id, "gs.home.moved", ops, 2);
+    const int error = write_ops(core, type, id, "gs.home.moved", ops, 2);
     gs_buffer_close(&name);
     return error;
 }
@@ -120,19 +120,22 @@ int gs_home_claim(struct gs_core *core, struct gs_slice type, struct gs_slice id
     return error != 0 ? error : gs_home_keep(core, type, id);
 }
 
-int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    const char *lender = gs_loan_lender(core, type, id);
-    GS_ASSERT(lender != NULL && (gs_drain_is_on(core) || is_held_by(core, type, id, core->origins.self)));
+int gs_home_send(struct gs_core *core, struct gs_slice type, struct gs_slice id, const char *region) {
+    GS_ASSERT(region != NULL && (gs_drain_is_on(core) || is_held_by(core, type, id, core->origins.self)));
     struct gs_op ops[] = {make_transfer(&core->origins.self->origin), end_loan};
     struct gs_problem problem;
-    ops[0].has_target = false; /* the name selects the lender's present incarnation */
-    ops[0].target_name = gs_slice_make(lender, strlen(lender));
+    ops[0].has_target = false; /* the name selects the region's present incarnation */
+    ops[0].target_name = gs_slice_make(region, strlen(region));
     if (gs_slice_is(ops[0].target_name, core->origins.self->region) ||
         gs_transfer_admit(core, ops[0].target_name, "", &problem) != 0) {
-        return gs_home_keep(core, type, id);
+        return gs_home_claim(core, type, id);
     }
     const int error = make_room(core, 1);
     return error != 0 ? error : write_ops(core, type, id, "gs.home.moved", ops, 2);
+}
+
+int gs_home_return(struct gs_core *core, struct gs_slice type, struct gs_slice id) {
+    return gs_home_send(core, type, id, gs_loan_lender(core, type, id));
 }
 
 int gs_home_end(struct gs_core *core, struct gs_slice type, struct gs_slice id) {

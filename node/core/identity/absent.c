@@ -21,12 +21,12 @@ static bool is_absent(const struct gs_core *core, const struct gs_member_entry *
 }
 
 /* The note is [time, the concatenated keys]. */
-int gs_absent_save(const struct gs_core *core, struct gs_update *update) {
+void gs_absent_save(const struct gs_core *core, struct gs_update *update) {
     gs_public_key keys[GS_CORE_PEERS_MAX];
     uint32_t count = 0;
     struct gs_buffer note = {0};
     if (core->config.catch_up_timeout_ms == 0 || core->mode.catching_up || core->mode.halted || core->mode.recovering) {
-        return 0;
+        return;
     }
     for (uint32_t i = 0; i < gs_members_known_count(core) && count < GS_CORE_PEERS_MAX; i++) {
         if (is_absent(core, gs_members_at(core, i))) {
@@ -38,7 +38,9 @@ int gs_absent_save(const struct gs_core *core, struct gs_update *update) {
         gs_write_uint(&note, core->now_ms);
         gs_write_bin(&note, keys, count * sizeof keys[0]);
     }
-    return count > 0 || core->absent->stopped_ms != 0 ? gs_update_note(update, GS_NOTE_ABSENT, &note) : 0;
+    if (count > 0 || core->absent->stopped_ms != 0) {
+        gs_update_note(update, GS_NOTE_ABSENT, &note);
+    }
 }
 
 void gs_absent_recover(struct gs_core *core, struct gs_slice bytes) {

@@ -10,8 +10,8 @@
 #define GS_NOTE_ABSENT "absent"
 
 /* At an orderly stop, saves the list of unreachable members in the metadata file GS_NOTE_ABSENT, or removes that file
- * if there are none. Returns 0 or GS_ENOMEM. */
-int gs_absent_save(const struct gs_core *core, struct gs_update *update);
+ * if there are none. */
+void gs_absent_save(const struct gs_core *core, struct gs_update *update);
 /* Loads the saved list of members that were unreachable when the node last stopped. Malformed bytes give an empty
  * list. */
 void gs_absent_recover(struct gs_core *core, struct gs_slice bytes);

@@ -5,8 +5,8 @@
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
-#include "node/core/forks/merge.h"
 #include "node/core/identity/private.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
@@ -67,16 +67,15 @@ static bool was_heard(const struct gs_core *core, const gs_public_key *key) {
     return false;
 }
 
-static int raise_target(struct gs_core *core, const struct gs_vector *vector) {
+static void raise_target(struct gs_core *core, const struct gs_vector *vector) {
     struct gs_vector *target = &core->catch_up->target;
     core->catch_up->target_wall_ms = gs_clocks_now(core);
     for (uint32_t i = 0; i < vector->count; i++) {
         const struct gs_head *head = &vector->heads[i];
-        if (head->seq > gs_vector_seq(target, &head->origin) && gs_vector_set(target, head) == GS_ENOMEM) {
-            return GS_ENOMEM;
+        if (head->seq > gs_vector_seq(target, &head->origin)) {
+            (void)gs_vector_set(target, head); /* a full vector omits the origin */
         }
     }
-    return 0;
 }
 
 /* False if the peer is no member, or lacks the earliest incarnation of this key that the log, the data directory or the
@@ -103,7 +102,7 @@ static bool has_history(const struct gs_core *core, const struct gs_peer_state *
     return gs_vector_seq(&peer->told, &origin) > 0;
 }
 
-int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
+void gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer) {
     struct gs_catch_up *catch_up = core->catch_up;
     bool is_empty = core->origins.applied.count == 0 && core->log.writer.count == 0;
     bool is_fetching = core->mode.catching_up && !catch_up->is_importing;
@@ -112,13 +111,15 @@ int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *pe
         gs_catch_up_begin(core);
     }
     if (was_heard(core, &peer->key) || catch_up->heard_count == GS_CORE_PEERS_MAX) {
-        return 0;
+        return;
     }
     const bool had_history = has_history(core, peer);
     catch_up->had_history[catch_up->heard_count] = had_history;
     catch_up->heard[catch_up->heard_count++] = peer->key;
     catch_up->has_met_history = catch_up->has_met_history || had_history;
-    return core->mode.catching_up || core->mode.is_outdated ? raise_target(core, &peer->told) : 0;
+    if (core->mode.catching_up || core->mode.is_outdated) {
+        raise_target(core, &peer->told);
+    }
 }
 
 int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin) {
@@ -185,9 +186,9 @@ void gs_catch_up_note_restored(struct gs_core *core) {
     gs_catch_up_note_doubt(core, GS_DOUBT_REPLACED);
 }
 
-static int remove_restored_note(struct gs_core *core) {
+static void remove_restored_note(struct gs_core *core) {
     core->start->is_restored = false;
-    return gs_update_note(&core->later, GS_NOTE_RESTORED, &(struct gs_buffer){0});
+    gs_update_note(&core->later, GS_NOTE_RESTORED, &(struct gs_buffer){0});
 }
 
 /* True if the node `is_in_doubt`, and has other members, none of which has sent its vector. */
@@ -257,21 +258,21 @@ static bool may_abandon_transfer(const struct gs_core *core) {
 }
 
 /* The note makes the wait outlast a restart, at which the witness may vouch for events of the new incarnation. */
-static int save_doubt(struct gs_core *core, enum gs_doubt doubt) {
+static void save_doubt(struct gs_core *core, enum gs_doubt doubt) {
     struct gs_buffer note = {0};
     if (core->start->noted_doubt == doubt) {
-        return 0;
+        return;
     }
     core->start->noted_doubt = doubt;
     gs_buffer_append(&note, &(uint8_t){(uint8_t)doubt}, doubt != GS_DOUBT_NONE ? 1 : 0);
-    return gs_update_note(&core->later, GS_NOTE_DOUBT, &note);
+    gs_update_note(&core->later, GS_NOTE_DOUBT, &note);
 }
 
-static int set_outdated(struct gs_core *core, bool is_outdated) {
+static void set_outdated(struct gs_core *core, bool is_outdated) {
     struct gs_buffer note = {0};
     gs_buffer_append(&note, "\1", is_outdated ? 1 : 0);
     core->mode.is_outdated = is_outdated;
-    return gs_update_note(&core->later, GS_NOTE_OUTDATED, &note);
+    gs_update_note(&core->later, GS_NOTE_OUTDATED, &note);
 }
 
 /* Records the member's link, if it has one. Returns NULL if the member has not connected during this catch-up. */
@@ -356,18 +357,15 @@ static bool has_stalled(struct gs_core *core, const struct missing *missing) {
 
 /* The target is reached. Advances it to what the peers wrote meanwhile, and sets `ret_events` to how many of those
  * events the node waits for. */
-static int begin_round(struct gs_core *core, uint64_t *ret_events) {
+static void begin_round(struct gs_core *core, uint64_t *ret_events) {
     struct gs_catch_up *catch_up = core->catch_up;
     for (uint32_t i = 0; i < core->peers.count; i++) {
-        if (raise_target(core, &core->peers.list[i].told) != 0) {
-            return GS_ENOMEM;
-        }
+        raise_target(core, &core->peers.list[i].told);
     }
     uint64_t events = find_missing(core).events;
     catch_up->round_events = events <= catch_up->round_events / 2 ? events : 0;
     catch_up->round_ms = catch_up->elapsed_ms;
     *ret_events = catch_up->round_events;
-    return 0;
 }
 
 /* Ends the catch-up when the import is complete or has stalled. */
@@ -390,29 +388,31 @@ static void await_import(struct gs_core *core) {
     gs_catch_up_close(core);
 }
 
-int gs_catch_up_step(struct gs_core *core) {
+void gs_catch_up_step(struct gs_core *core) {
     struct gs_catch_up *catch_up = core->catch_up;
     struct gs_catch_up_stats *stats = &core->stats.catch_up;
     if (!core->mode.catching_up) {
         core->start->doubt = GS_DOUBT_NONE;
-        if (save_doubt(core, GS_DOUBT_NONE) != 0) {
-            return GS_ENOMEM;
-        }
+        save_doubt(core, GS_DOUBT_NONE);
         if (core->mode.is_outdated && !lacks_peer(core, core->config.catch_up_timeout_ms > 0) &&
             find_missing(core).events == 0) {
-            return set_outdated(core, false);
+            set_outdated(core, false);
+            return;
         }
-        return core->start->is_restored ? remove_restored_note(core) : 0;
+        if (core->start->is_restored) {
+            remove_restored_note(core);
+        }
+        return;
     }
     const enum gs_doubt awaited = gs_catch_up_needs_peer(core);
-    if (awaited != GS_DOUBT_NONE && save_doubt(core, awaited) != 0) {
-        return GS_ENOMEM;
+    if (awaited != GS_DOUBT_NONE) {
+        save_doubt(core, awaited);
     }
     catch_up->elapsed_ms += lesser(core->mono_ms - catch_up->step_mono_ms, STEP_GAP_MS);
     catch_up->step_mono_ms = core->mono_ms;
     if (catch_up->is_importing) {
         await_import(core);
-        return 0;
+        return;
     }
     const struct missing missing = find_missing(core);
     bool is_stalled = has_stalled(core, &missing);
@@ -421,18 +421,18 @@ int gs_catch_up_step(struct gs_core *core) {
     catch_up->round_events = missing.events > catch_up->round_events ? missing.events : catch_up->round_events;
     if (core->mode.waiting_for_peers || stats->awaited_peers > 0 || (missing.events > 0 && !is_stalled) ||
         awaited != GS_DOUBT_NONE) {
-        return 0;
+        return;
     }
     if (missing.events > 0 && doubt_in_force(core) == GS_DOUBT_REPLACED && !may_abandon_transfer(core)) {
-        return 0;
+        return;
     }
     if (gs_left_behind_is_rejoining(core) && core->log.stored.count == 0) {
-        return 0; /* the log was set aside, and nothing has replaced it yet */
+        return; /* the log was set aside, and nothing has replaced it yet */
     }
     if (missing.events == 0 && catch_up->elapsed_ms - catch_up->round_ms >= LONG_ROUND_MS) {
-        int error = begin_round(core, &stats->missing_events);
-        if (error != 0 || stats->missing_events > 0) {
-            return error;
+        begin_round(core, &stats->missing_events);
+        if (stats->missing_events > 0) {
+            return;
         }
     }
     *stats =
@@ -443,7 +443,9 @@ int gs_catch_up_step(struct gs_core *core) {
     const bool may_lack_keys = core->start->is_restored || core->stats.store_went_back ||
                                gs_numbered_has_more_events(core) ||
                                (!core->start->is_witnessed && gs_peer_lease_period_ms(core) > 0);
-    return lacks_peer(core, may_lack_keys) ? set_outdated(core, true) : 0;
+    if (lacks_peer(core, may_lack_keys)) {
+        set_outdated(core, true);
+    }
 }
 
 int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command) {

@@ -45,15 +45,14 @@ struct gs_peer_state;
  * config.catch_up_timeout_ms is 0, there is no catch-up. */
 void gs_catch_up_begin(struct gs_core *core);
 /* Adds a peer's first version vector to the events that this node must fetch before it is ready. A node that has no
- * events yet restarts a finished catch-up if this is its first peer, or if it is loading a snapshot. Returns 0 or
- * GS_ENOMEM. */
-int gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer);
+ * events yet restarts a finished catch-up if this is its first peer, or if it is loading a snapshot. */
+void gs_catch_up_note_vector(struct gs_core *core, const struct gs_peer_state *peer);
 /* Stops the catch-up from waiting for an origin. Call when a batch of that origin was rejected because its key is not
- * trusted. Returns 0 or GS_ENOMEM. */
+ * trusted. */
 int gs_catch_up_note_untrusted(struct gs_core *core, const gs_origin *origin);
 /* Updates core->stats.catch_up, and ends the catch-up when it is complete or has stalled. Call in each step of the
- * core. Returns 0 or GS_ENOMEM. */
-int gs_catch_up_step(struct gs_core *core);
+ * core. */
+void gs_catch_up_step(struct gs_core *core);
 /* Returns GS_EBUSY, and sets command->problem, for a client's write while the node is catching up with its peers.
  * Otherwise returns 0. */
 int gs_catch_up_admit(const struct gs_core *core, struct gs_command *command);

@@ -33,14 +33,14 @@ void gs_instances_open(struct gs_core *core) {
     gs_statement_sign(statement, &core->config.cluster, &core->config.keys);
 }
 
-static int send_statement(const struct gs_statement *statement, gs_peer peer, struct gs_update *update) {
+static void send_statement(const struct gs_statement *statement, gs_peer peer, struct gs_update *update) {
     struct gs_buffer message = {0};
     gs_message_write_statement(statement, &message);
-    return gs_update_send(update, peer, &message);
+    gs_update_send(update, peer, &message);
 }
 
-int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
-    return send_statement(&core->instances->statement, peer->id, update);
+void gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+    send_statement(&core->instances->statement, peer->id, update);
 }
 
 static bool same_key(const gs_public_key *a, const gs_public_key *b) {
@@ -86,27 +86,23 @@ static bool told_lately(const struct gs_core *core, const gs_public_key *key) {
 
 /* News goes to everybody but who brought it; in a large mesh to some of them, who do the same: n nodes that each told
  * all would say a thing n² times. */
-static int pass_on(struct gs_core *core, const struct gs_statement *statement, gs_peer source,
-                   struct gs_update *update) {
+static void pass_on(struct gs_core *core, const struct gs_statement *statement, gs_peer source,
+                    struct gs_update *update) {
     uint32_t step = core->peers.count / TELL_PEERS_MAX > 0 ? core->peers.count / TELL_PEERS_MAX : 1;
     uint32_t first = step > 1 ? (uint32_t)gs_rng_below(&core->rng, step) : 0;
     for (uint32_t i = first; i < core->peers.count; i += step) {
         if (core->peers.list[i].id != source) {
-            int error = send_statement(statement, core->peers.list[i].id, update);
-            if (error != 0) {
-                return error;
-            }
+            send_statement(statement, core->peers.list[i].id, update);
         }
     }
-    return 0;
 }
 
-static int counter_rival(struct gs_core *core, const gs_instance *rival, struct gs_update *update) {
+static void counter_rival(struct gs_core *core, const gs_instance *rival, struct gs_update *update) {
     struct gs_statement counter = core->instances->statement;
     core->instances->counter_mono_ms = core->mono_ms;
     counter.rival = *rival;
     gs_statement_sign(&counter, &core->config.cluster, &core->config.keys);
-    return pass_on(core, &counter, 0, update);
+    pass_on(core, &counter, 0, update);
 }
 
 /* An idle region makes the commit with an acknowledgment. */
@@ -121,50 +117,49 @@ static void await_commit(struct gs_core *core, const gs_instance *rival) {
     }
 }
 
-int gs_instances_stored(struct gs_core *core, struct gs_update *update) {
+void gs_instances_stored(struct gs_core *core, struct gs_update *update) {
     if (core->instances->rival_commit == 0 || core->log.stored_group < core->instances->rival_commit) {
-        return 0;
+        return;
     }
     core->instances->rival_commit = 0;
-    return counter_rival(core, &core->instances->rival, update);
+    counter_rival(core, &core->instances->rival, update);
 }
 
 /* A statement with our own key that is not ours: somebody else runs with it, or we did, before. */
-static int meet_rival(struct gs_core *core, const struct gs_statement *statement, struct gs_update *update) {
+static void meet_rival(struct gs_core *core, const struct gs_statement *statement, struct gs_update *update) {
     const struct gs_statement *ours = &core->instances->statement;
     if (gs_instance_equal(&statement->instance, &ours->instance)) {
-        return 0;
+        return;
     }
     bool earlier = gs_statement_compare(statement, ours) < 0;
     if (earlier && gs_instance_equal(&statement->rival, &ours->instance)) {
         struct gs_buffer proof = {0};
         gs_message_write_statement(statement, &proof);
         core->mode.halted = true;
-        return gs_update_note(update, GS_NOTE_RIVAL, &proof);
+        gs_update_note(update, GS_NOTE_RIVAL, &proof);
+        return;
     }
     bool lately =
         core->instances->counter_mono_ms != 0 && core->mono_ms - core->instances->counter_mono_ms < COUNTER_MS;
     if (earlier || lately) {
-        return 0;
+        return;
     }
     if (core->config.has_standbys || core->config.has_server) {
         await_commit(core, &statement->instance);
-        return 0;
+        return;
     }
-    return counter_rival(core, &statement->instance, update);
+    counter_rival(core, &statement->instance, update);
 }
 
 /* What is known of other runs of a key goes to the run that has just linked. */
-static int tell_of_rivals(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_statement *statement,
-                          struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->instances->count; i++) {
+static void tell_of_rivals(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_statement *statement,
+                           struct gs_update *update) {
+    for (uint32_t i = 0; i < core->instances->count; i++) {
         const struct gs_statement *other = &core->instances->seen[i].statement;
         if (same_key(&other->key, &statement->key) && !gs_instance_equal(&other->instance, &statement->instance)) {
-            error = send_statement(other, peer->id, update);
+            send_statement(other, peer->id, update);
         }
     }
-    return error;
 }
 
 /* Remembers a statement; `*ret_news` if it says something new. NULL if it is not to be kept. */
@@ -199,33 +194,36 @@ static bool heard_before(struct gs_core *core, const struct gs_statement *statem
     return seen != NULL && gs_statement_equal(&seen->statement, statement);
 }
 
-int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
-                           struct gs_update *update) {
+void gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
+                            struct gs_update *update) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &statement->key);
     if (trusted == NULL || trusted->revoked) {
-        return 0; /* our trust file and the peer's may differ for a while */
+        return; /* our trust file and the peer's may differ for a while */
     }
     if (!heard_before(core, statement) && gs_statement_verify(statement, &core->config.cluster) != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return;
     }
     if (same_key(&statement->key, &core->config.keys.public_key)) {
-        return meet_rival(core, statement, update);
+        meet_rival(core, statement, update);
+        return;
     }
     static const gs_instance nobody;
     bool from_itself = same_key(&statement->key, &peer->key) && gs_instance_equal(&statement->rival, &nobody);
     bool news = false;
     struct gs_instance_seen *seen = remember(core, statement, from_itself, &news);
-    int error = news ? pass_on(core, statement, peer->id, update) : 0;
-    if (error == 0 && from_itself) {
+    if (news) {
+        pass_on(core, statement, peer->id, update);
+    }
+    if (from_itself) {
         if (seen != NULL) {
             seen->link = peer->id;
             seen->replaced_mono_ms = 0;
         }
-        error = tell_of_rivals(core, peer, statement, update);
-        error = error != 0 ? error : gs_start_answer(core, peer, &statement->instance, update);
+        tell_of_rivals(core, peer, statement, update);
+        gs_start_answer(core, peer, &statement->instance, update);
     }
-    return error;
 }
 
 void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced) {

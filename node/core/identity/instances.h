@@ -29,12 +29,12 @@ struct gs_instance_seen {
 void gs_instances_open(struct gs_core *core);
 /* Sends a peer the signed statement that identifies this process. The peer responds by reporting which of this region's
  * events it has. */
-int gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
-int gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
-                           struct gs_update *update);
+void gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
+void gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, const struct gs_statement *statement,
+                            struct gs_update *update);
 /* Call after each stored commit. Sends the pending message that stops a rival (a later process with this node's key),
  * once a commit has proved that this process may still write to the store. */
-int gs_instances_stored(struct gs_core *core, struct gs_update *update);
+void gs_instances_stored(struct gs_core *core, struct gs_update *update);
 void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced);
 /* True if a process other than `asker` seems to be running with the region key `key`. */
 bool gs_instances_rival_alive(const struct gs_core *core, const gs_public_key *key, const gs_instance *asker);

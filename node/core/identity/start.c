@@ -108,12 +108,9 @@ static struct gs_holding holding_of(const struct gs_core *core, const struct gs_
     return holding;
 }
 
-int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
-                    struct gs_update *update) {
+void gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
+                     struct gs_update *update) {
     struct gs_holding *holdings = calloc(core->origins.count + 1, sizeof *holdings);
-    if (holdings == NULL) {
-        return GS_ENOMEM;
-    }
     uint32_t count = 0;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (memcmp(&core->origins.list[i]->key, &peer->key, sizeof peer->key) == 0) {
@@ -127,7 +124,7 @@ int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_i
     bool rival = gs_instances_rival_alive(core, &peer->key, asker);
     gs_message_write_holdings(asker, rival, holdings, count, &message);
     free(holdings);
-    return gs_update_send(update, peer->id, &message);
+    gs_update_send(update, peer->id, &message);
 }
 
 /* As much, but something else, is more than we have, too. */
@@ -232,10 +229,10 @@ int gs_start_consider(struct gs_core *core, struct gs_update *update) {
     core->mode.waiting_for_peers = core->start->awaits_only_clocks = false;
     core->start->yields_to_rival = false;
     core->stats.started = true;
-    int error = anew && !core->start->begin_anew ? gs_confirm_remember(core) : 0;
-    if (error == 0) {
-        error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core, update);
+    if (anew && !core->start->begin_anew) {
+        gs_confirm_remember(core);
     }
+    int error = anew ? gs_core_reincarnate(core) : gs_clocks_tick(core, update);
     return error != 0 ? error : gs_backlog_drain(core, update);
 }
 

@@ -19,8 +19,8 @@ void gs_start_ask_clocks(struct gs_core *core);
  * and the core halts if that reports such a process. */
 void gs_start_yield_to_rival(struct gs_core *core);
 /* Tells a starting peer which of its events this node has. */
-int gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
-                    struct gs_update *update);
+void gs_start_answer(struct gs_core *core, struct gs_peer_state *peer, const gs_instance *asker,
+                     struct gs_update *update);
 int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                       struct gs_update *update);
 /* Makes the next incarnation later than this one of the node's key, unless that lies in the far future. */

@@ -37,33 +37,26 @@ static bool free_some(struct gs_index_version *version, uint32_t aggregates) {
     return true;
 }
 
-static int copy_path(struct gs_arena *arena, const struct gs_path *path, struct gs_path *ret_path) {
+static void copy_path(struct gs_arena *arena, const struct gs_path *path, struct gs_path *ret_path) {
     struct gs_slice *names = gs_arena_alloc(arena, path->depth * sizeof *names);
-    for (uint32_t i = 0; names != NULL && i < path->depth; i++) {
+    for (uint32_t i = 0; i < path->depth; i++) {
         names[i] =
             gs_slice_make(gs_arena_copy(arena, path->names[i].bytes, path->names[i].length), path->names[i].length);
-        if (names[i].bytes == NULL) {
-            return GS_ENOMEM;
-        }
     }
     *ret_path = (struct gs_path){.depth = path->depth, .names = names};
-    return names != NULL ? 0 : GS_ENOMEM;
 }
 
-static int add_field(struct gs_index_version *version, const struct gs_schema_field *field) {
+static void add_field(struct gs_index_version *version, const struct gs_schema_field *field) {
     struct gs_rename *rename = &version->renames[version->fields.count];
     struct gs_path *path = &version->paths[version->fields.count++];
     struct gs_path names = {0};
-    int error = copy_path(&version->arena, &field->path, path);
-    if (error == 0 && field->rename != NULL) {
-        error = copy_path(&version->arena,
-                          &(struct gs_path){.depth = field->rename->count, .names = field->rename->names}, &names);
-    }
-    if (error == 0 && field->rename != NULL) {
+    copy_path(&version->arena, &field->path, path);
+    if (field->rename != NULL) {
+        copy_path(&version->arena, &(struct gs_path){.depth = field->rename->count, .names = field->rename->names},
+                  &names);
         *rename = (struct gs_rename){.count = names.depth, .stored = path->names[0]};
         memcpy(rename->names, names.names, names.depth * sizeof *names.names);
     }
-    return error;
 }
 
 static void write_names(const struct gs_slice *names, uint32_t count, struct gs_buffer *out) {
@@ -74,7 +67,7 @@ static void write_names(const struct gs_slice *names, uint32_t count, struct gs_
 }
 
 /* The hash's label must change with the encoding of keys (key.h), so that stored values become outdated. */
-static int hash_fields(struct gs_index_version *version) {
+static void hash_fields(struct gs_index_version *version) {
     struct gs_buffer names = {0};
     uint8_t hash[16];
     for (uint32_t i = 0; i < version->fields.count; i++) {
@@ -83,31 +76,21 @@ static int hash_fields(struct gs_index_version *version) {
     }
     gs_hash16("gs-indexed-v1", names.bytes, names.length, "", 0, hash);
     memcpy(version->fields_hash, hash, sizeof version->fields_hash);
-    const int error = names.failed;
     gs_buffer_close(&names);
-    return error;
 }
 
-/* Creates an empty index for the fields that the rules name. Returns NULL when out of memory. */
+/* Creates an empty index for the fields that the rules name. */
 static struct gs_index_version *make_version(const struct gs_rules *rules) {
     struct gs_index_version *version = calloc(1, sizeof *version);
-    int error = version != NULL ? 0 : GS_ENOMEM;
-    for (uint32_t i = 0; i < rules->schema.count && error == 0; i++) {
+    for (uint32_t i = 0; i < rules->schema.count; i++) {
         if (rules->schema.fields[i].index) {
-            error = add_field(version, &rules->schema.fields[i]);
+            add_field(version, &rules->schema.fields[i]);
         }
     }
-    error = error != 0 ? error : hash_fields(version);
-    if (error != 0 && version != NULL) {
-        gs_arena_close(&version->arena);
-        free(version);
-        return NULL;
-    }
-    if (version != NULL) {
-        version->fields.paths = version->paths;
-        version->fields.renames = version->renames;
-        version->is_volatile = rules->volatile_ttl_ms > 0;
-    }
+    hash_fields(version);
+    version->fields.paths = version->paths;
+    version->fields.renames = version->renames;
+    version->is_volatile = rules->volatile_ttl_ms > 0;
     return version;
 }
 
@@ -126,15 +109,9 @@ static bool is_as(const struct gs_index_version *version, const struct gs_rules 
 
 static struct gs_type_index *add_type(struct gs_core *core, struct gs_slice type) {
     struct gs_type_index *all = calloc(1, sizeof *all + type.length);
-    if (all == NULL) {
-        return NULL;
-    }
     memcpy(all->name, type.bytes, type.length);
     all->entry.key = gs_slice_make(all->name, type.length);
-    if (gs_table_insert(&core->indexes->types, &all->entry) != 0) {
-        free(all);
-        return NULL;
-    }
+    gs_table_insert(&core->indexes->types, &all->entry);
     return all;
 }
 
@@ -146,15 +123,14 @@ static bool wants_index(const struct gs_rules *rules) {
     return wants;
 }
 
-int gs_stored_fields_new(const struct gs_aggregate *schema, struct gs_index_version **ret_fields) {
+void gs_stored_fields_new(const struct gs_aggregate *schema, struct gs_index_version **ret_fields) {
     struct gs_arena arena = {0};
     struct gs_rules rules = {0};
     bool is_readable = false;
-    const int error = gs_rules_load(schema, &arena, &rules, &is_readable);
-    const bool has_fields = error == 0 && is_readable && wants_index(&rules);
+    gs_rules_load(schema, &arena, &rules, &is_readable);
+    const bool has_fields = is_readable && wants_index(&rules);
     *ret_fields = has_fields ? make_version(&rules) : NULL;
     gs_arena_close(&arena);
-    return has_fields && *ret_fields == NULL ? GS_ENOMEM : error;
 }
 
 void gs_stored_fields_free(struct gs_index_version *fields) {
@@ -169,14 +145,11 @@ static int settle(struct gs_core *core, struct gs_slice type, const struct gs_ru
         return 0;
     }
     all = all != NULL ? all : add_type(core, type);
-    if (all == NULL) {
-        return GS_ENOMEM;
-    }
     gs_index_version_retire(core, all->next);
     all->next = is_as(all->ready, rules) ? NULL : make_version(rules);
     all->at_length = 0;
     all->is_lacking = all->has_no_room = false;
-    return all->next != NULL || is_as(all->ready, rules) ? 0 : GS_ENOMEM;
+    return 0;
 }
 
 /* Drops the indexes of types whose schema was deleted or has no indexed field. */
@@ -197,7 +170,7 @@ static void drop_unwanted(struct gs_core *core) {
 
 /* The state to index, or NULL: it is being loaded, or cannot be read. */
 static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_index *all,
-                                           struct gs_table_entry *entry, int *ret_error) {
+                                           struct gs_table_entry *entry) {
     struct gs_cell *cell = (struct gs_cell *)entry;
     if (all->next->is_volatile) {
         return ((const struct gs_volatile_cell *)entry)->aggregate;
@@ -205,7 +178,7 @@ static const struct gs_aggregate *state_of(struct gs_core *core, struct gs_type_
     if (cell->aggregate == NULL && !cell->unreadable) { /* a damaged state is skipped, as elsewhere */
         const bool is_ours = !cell->asked || cell->asked_by_index;
         all->is_lacking = true;
-        *ret_error = gs_cold_ask_in_background(core, cell);
+        gs_cold_ask_in_background(core, cell);
         cell->asked_by_index = is_ours;
     }
     return cell->aggregate;
@@ -216,11 +189,10 @@ static bool has_room_for_loads(const struct gs_core *core) {
 }
 
 /* Indexes the next aggregates of a type. Sets `*ret_end` when the pass has visited all of them. */
-static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret_end) {
+static void build_some(struct gs_core *core, struct gs_type_index *all, bool *ret_end) {
     const struct gs_order *listed = all->next->is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     struct gs_order_place place;
     struct gs_slice type = all->entry.key;
-    int error = 0;
     if (all->at_length == 0) {
         memcpy(all->at, type.bytes, type.length);
         all->at[type.length] = '/';
@@ -229,8 +201,7 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
     struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make(all->at, all->at_length), &place);
     struct gs_table_entry *last = NULL;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
-    for (int i = 0; i < GS_INDEX_BUILD && error == 0 && has_room_for_loads(core) && gs_time_slice_continues(&slice);
-         i++) {
+    for (int i = 0; i < GS_INDEX_BUILD && has_room_for_loads(core) && gs_time_slice_continues(&slice); i++) {
         *ret_end = entry == NULL || entry->key.length <= type.length || entry->key.bytes[type.length] != '/' ||
                    memcmp(entry->key.bytes, type.bytes, type.length) != 0;
         if (*ret_end) {
@@ -239,10 +210,12 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
         struct gs_slice id = gs_slice_make(entry->key.bytes + type.length + 1, entry->key.length - type.length - 1);
         bool changed = false;
         const struct gs_aggregate *state =
-            gs_index_get(&all->next->index, id) == NULL ? state_of(core, all, entry, &error) : NULL;
-        error = state != NULL ? gs_index_version_put(core->indexes, all->next, id, state, &changed) : error;
-        if (error == 0 && state != NULL && !all->next->is_volatile) {
-            error = gs_keep_renew_marks(core, (struct gs_cell *)entry);
+            gs_index_get(&all->next->index, id) == NULL ? state_of(core, all, entry) : NULL;
+        if (state != NULL) {
+            gs_index_version_put(core->indexes, all->next, id, state, &changed);
+        }
+        if (state != NULL && !all->next->is_volatile) {
+            gs_keep_renew_marks(core, (struct gs_cell *)entry);
         }
         last = entry;
         entry = gs_order_next(listed, &place);
@@ -251,11 +224,10 @@ static int build_some(struct gs_core *core, struct gs_type_index *all, bool *ret
         memcpy(all->at, last->key.bytes, last->key.length);
         all->at_length = last->key.length;
     }
-    return error;
 }
 
 /* A pass that skipped nothing completes the index, because concurrent changes were indexed as they happened. */
-static int build(struct gs_core *core) {
+static void build(struct gs_core *core) {
     for (struct gs_table_entry *it = gs_table_next(&core->indexes->types, NULL); it != NULL;
          it = gs_table_next(&core->indexes->types, it)) {
         struct gs_type_index *all = (struct gs_type_index *)it;
@@ -263,7 +235,7 @@ static int build(struct gs_core *core) {
         if (all->next == NULL) {
             continue;
         }
-        int error = build_some(core, all, &end);
+        build_some(core, all, &end);
         if (end && !all->is_lacking) {
             gs_index_version_retire(core, all->ready);
             all->ready = all->next;
@@ -275,9 +247,8 @@ static int build(struct gs_core *core) {
             all->is_lacking = false;
         }
         core->indexes->next_mono_ms = core->mono_ms + (waits && all->next != NULL ? LOADS_MS : STEP_MS);
-        return error;
+        return;
     }
-    return 0;
 }
 
 static size_t bytes_of(const struct gs_type_index *all) {
@@ -318,7 +289,7 @@ int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
         error = gs_rules_visit(core, settle);
     }
     enforce_memory_limit(core);
-    error = error != 0 ? error : gs_searches_resume(core, update);
+    gs_searches_resume(core, update);
     if (error != 0 || core->mono_ms < indexes->next_mono_ms) {
         return error;
     }
@@ -328,12 +299,15 @@ int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
         indexes->old = next;
     }
     bool waits = indexes->old != NULL; /* the next build may need this memory */
-    error = waits ? 0 : gs_stored_values_use(core, &waits);
-    if (error != 0 || waits) {
-        indexes->next_mono_ms = core->mono_ms + STEP_MS;
-        return error;
+    if (!waits) {
+        gs_stored_values_use(core, &waits);
     }
-    return build(core);
+    if (waits) {
+        indexes->next_mono_ms = core->mono_ms + STEP_MS;
+    } else {
+        build(core);
+    }
+    return 0;
 }
 
 static bool is_busy(const struct gs_indexes *indexes) {

@@ -30,9 +30,11 @@ static bool is_current(struct gs_core *core, const struct gs_type_index *all, st
         }
         bool there = gs_index_get(&version->index, id) != NULL;
         found += there ? 1 : 0;
-        if (there && state != NULL &&
-            (gs_index_version_put(core->indexes, version, id, state, &changed) != 0 || changed)) {
-            return false;
+        if (there && state != NULL) {
+            gs_index_version_put(core->indexes, version, id, state, &changed);
+            if (changed) {
+                return false;
+            }
         }
         bool unreadable = !version->is_volatile && ((const struct gs_cell *)entry)->unreadable;
         if (!there && version == all->ready && !unreadable) {

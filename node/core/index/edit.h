@@ -9,11 +9,10 @@
  * holds none. */
 bool gs_indexed_may_have_elements(const struct gs_indexed *indexed, uint32_t field);
 /* gs_index_set_value replaces the indexed value of one field. gs_index_set_element adds one element of a collection, or
- * removes it if `is_member` is false. Both set `*changed` if the index changes, never clear it, and return 0 or
- * GS_ENOMEM. */
-int gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,
-                       bool *changed);
-int gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *element,
-                         bool is_member, bool *changed);
+ * removes it if `is_member` is false. Both set `*changed` if the index changes, never clear it. */
+void gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,
+                        bool *changed);
+void gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *element,
+                          bool is_member, bool *changed);
 
 #endif

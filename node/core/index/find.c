@@ -2,8 +2,6 @@
 
 #include "node/core/index/key.h"
 
-#include <globalstate/error.h>
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -388,12 +386,9 @@ static bool count_at_once(struct gs_index_scan *scan) {
     return true;
 }
 
-int gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const struct gs_index_query *query) {
+void gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const struct gs_index_query *query) {
     *scan = (struct gs_index_scan){.index = index, .query = *query};
     scan->found = calloc(query->counts ? 1 : query->limit + 2, sizeof(struct gs_indexed *));
-    if (scan->found == NULL) {
-        return GS_ENOMEM;
-    }
     scan->next = index->scans;
     index->scans = scan;
     scan->steps_left = choose_source(scan);
@@ -401,7 +396,6 @@ int gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const
     if (!query->counts && query->goes_on) {
         remember(scan, query->after_value, query->after_id);
     }
-    return 0;
 }
 
 bool gs_index_scan_run(struct gs_index_scan *scan, uint32_t steps) {

@@ -53,8 +53,8 @@ struct gs_index_scan {
     struct gs_index_scan *next;   /* the next open scan of the same index */
 };
 
-/* Begins a scan. Returns 0 or GS_ENOMEM. */
-int gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const struct gs_index_query *query);
+/* Begins a scan. */
+void gs_index_scan_open(struct gs_index_scan *scan, struct gs_index *index, const struct gs_index_query *query);
 /* Scans about `steps` items. Returns true when the scan is complete. */
 bool gs_index_scan_run(struct gs_index_scan *scan, uint32_t steps);
 /* Ends a scan. It must be called before the scan's index is freed. */

@@ -27,33 +27,28 @@ static bool is_single(struct gs_slice value) {
 
 /* Appends the value's key to `keys`. The pointer to it is set after all keys are written, because the buffer may
  * move. */
-static int add_value(struct gs_indexes *indexes, uint64_t place, struct gs_slice value) {
-    if (gs_array_reserve((void **)&indexes->values, &indexes->value_capacity, indexes->value_count,
-                         sizeof *indexes->values) != 0) {
-        return GS_ENOMEM;
-    }
+static void add_value(struct gs_indexes *indexes, uint64_t place, struct gs_slice value) {
+    gs_array_reserve((void **)&indexes->values, &indexes->value_capacity, indexes->value_count,
+                     sizeof *indexes->values);
     size_t before = indexes->keys.length;
     gs_index_key_write(value, (place & GS_INDEX_ELEMENTS) != 0, &indexes->keys);
     indexes->values[indexes->value_count++] =
         (struct gs_index_value){.place = place, .key = {.length = indexes->keys.length - before}};
-    return indexes->keys.failed;
 }
 
-static int add_elements(struct gs_indexes *indexes, uint32_t field) {
+static void add_elements(struct gs_indexes *indexes, uint32_t field) {
     struct gs_slice array = gs_slice_make(indexes->value.bytes, indexes->value.length);
     struct gs_reader reader;
-    int error = 0;
     gs_reader_init(&reader, array.bytes, array.length);
     reader.nodes_left = UINT32_MAX;
     uint32_t left = gs_value_kind(array) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
-    for (uint32_t taken = 0; left > 0 && taken < GS_INDEX_ELEMENTS_MAX && error == 0; left--) {
+    for (uint32_t taken = 0; left > 0 && taken < GS_INDEX_ELEMENTS_MAX; left--) {
         struct gs_slice element = gs_skip_value(&reader);
         if (is_single(element)) {
-            error = add_value(indexes, field | GS_INDEX_ELEMENTS, element);
+            add_value(indexes, field | GS_INDEX_ELEMENTS, element);
             taken++;
         }
     }
-    return error;
 }
 
 static int sort_values(const void *a, const void *b) {
@@ -89,34 +84,29 @@ static void read_field(const struct gs_index_version *version, uint32_t field, c
     (void)gs_aggregate_field_recent(aggregate, &path, GS_INDEX_ELEMENTS_MAX, out);
 }
 
-int gs_index_version_collect(struct gs_indexes *indexes, const struct gs_index_version *version,
-                             const struct gs_aggregate *aggregate) {
-    int error = 0;
+void gs_index_version_collect(struct gs_indexes *indexes, const struct gs_index_version *version,
+                              const struct gs_aggregate *aggregate) {
     indexes->value_count = 0;
     indexes->keys.length = 0;
-    for (uint32_t i = 0; i < version->fields.count && error == 0; i++) {
+    for (uint32_t i = 0; i < version->fields.count; i++) {
         indexes->value.length = 0;
         read_field(version, i, aggregate, &indexes->value);
         struct gs_slice value = gs_slice_make(indexes->value.bytes, indexes->value.length);
-        error = add_value(indexes, i, is_single(value) ? value : (struct gs_slice){0});
-        error = error != 0 ? error : add_elements(indexes, i);
-        error = error != 0 ? error : indexes->value.failed;
+        add_value(indexes, i, is_single(value) ? value : (struct gs_slice){0});
+        add_elements(indexes, i);
     }
     const uint8_t *at = indexes->keys.bytes;
-    for (uint32_t i = 0; i < indexes->value_count && error == 0; i++) {
+    for (uint32_t i = 0; i < indexes->value_count; i++) {
         indexes->values[i].key.bytes = at;
         at += indexes->values[i].key.length;
     }
-    if (error == 0) {
-        gs_index_values_sort(indexes->values, indexes->value_count);
-    }
-    return error;
+    gs_index_values_sort(indexes->values, indexes->value_count);
 }
 
-int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
-                         const struct gs_aggregate *aggregate, bool *ret_changed) {
-    int error = gs_index_version_collect(indexes, version, aggregate);
-    return error != 0 ? error : gs_index_put(&version->index, id, indexes->values, indexes->value_count, ret_changed);
+void gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
+                          const struct gs_aggregate *aggregate, bool *ret_changed) {
+    gs_index_version_collect(indexes, version, aggregate);
+    gs_index_put(&version->index, id, indexes->values, indexes->value_count, ret_changed);
 }
 
 /* An aggregate that is in a version, and the delta that has just been applied to it. */
@@ -160,38 +150,35 @@ static bool edits_set(const struct gs_change *change, const struct gs_path *path
            overlap(&change->path, path);
 }
 
-/* The key of a value, valid until the next one is written. 0 or GS_ENOMEM. */
-static int write_key(struct gs_indexes *indexes, uint64_t place, struct gs_slice value,
-                     struct gs_index_value *ret_value) {
+/* The key of a value, valid until the next one is written. */
+static void write_key(struct gs_indexes *indexes, uint64_t place, struct gs_slice value,
+                      struct gs_index_value *ret_value) {
     indexes->keys.length = 0;
     gs_index_key_write(value, (place & GS_INDEX_ELEMENTS) != 0, &indexes->keys);
     *ret_value = (struct gs_index_value){place, gs_slice_make(indexes->keys.bytes, indexes->keys.length)};
-    return indexes->keys.failed;
 }
 
-static int follow_element(const struct following *following, uint32_t field, const struct gs_path *path,
-                          struct gs_slice element) {
+static void follow_element(const struct following *following, uint32_t field, const struct gs_path *path,
+                           struct gs_slice element) {
     struct gs_index_value value;
     bool is_member = gs_aggregate_set_begins_with(following->aggregate, path, GS_INDEX_ELEMENTS_MAX, element);
-    int error = write_key(following->indexes, field | GS_INDEX_ELEMENTS, element, &value);
-    return error != 0 ? error
-                      : gs_index_set_element(&following->version->index, following->indexed, &value, is_member,
-                                             following->changed);
+    write_key(following->indexes, field | GS_INDEX_ELEMENTS, element, &value);
+    gs_index_set_element(&following->version->index, following->indexed, &value, is_member, following->changed);
 }
 
 /* Only the first elements are indexed, and each of the `edits` moves the others by one position at most. */
-static int follow_set(const struct following *following, uint32_t field, const struct gs_path *path, uint32_t size,
-                      uint32_t edits) {
-    int error = 0;
-    for (uint32_t i = 0; i < following->delta->count && error == 0; i++) {
+static void follow_set(const struct following *following, uint32_t field, const struct gs_path *path, uint32_t size,
+                       uint32_t edits) {
+    for (uint32_t i = 0; i < following->delta->count; i++) {
         const struct gs_change *change = &following->delta->changes[i];
-        error = edits_set(change, path) ? follow_element(following, field, path, change->value) : 0;
+        if (edits_set(change, path)) {
+            follow_element(following, field, path, change->value);
+        }
     }
     for (uint32_t i = edits < GS_INDEX_ELEMENTS_MAX ? GS_INDEX_ELEMENTS_MAX - edits : 0;
-         i < size && i < GS_INDEX_ELEMENTS_MAX + edits && error == 0; i++) {
-        error = follow_element(following, field, path, gs_aggregate_set_element(following->aggregate, path, i));
+         i < size && i < GS_INDEX_ELEMENTS_MAX + edits; i++) {
+        follow_element(following, field, path, gs_aggregate_set_element(following->aggregate, path, i));
     }
-    return error;
 }
 
 static int follow_value(const struct following *following, uint32_t field, const struct gs_path *path) {
@@ -203,12 +190,12 @@ static int follow_value(const struct following *following, uint32_t field, const
     indexes->value.length = 0;
     (void)gs_aggregate_field_recent(following->aggregate, path, GS_INDEX_ELEMENTS_MAX, &indexes->value);
     struct gs_slice shown = gs_slice_make(indexes->value.bytes, indexes->value.length);
-    if (indexes->value.failed != 0 || gs_value_kind(shown) == GS_KIND_ARRAY) {
-        return indexes->value.failed != 0 ? indexes->value.failed : NEEDS_ALL;
+    if (gs_value_kind(shown) == GS_KIND_ARRAY) {
+        return NEEDS_ALL;
     }
-    int error = write_key(indexes, field, is_single(shown) ? shown : (struct gs_slice){0}, &value);
-    return error != 0 ? error
-                      : gs_index_set_value(&following->version->index, following->indexed, &value, following->changed);
+    write_key(indexes, field, is_single(shown) ? shown : (struct gs_slice){0}, &value);
+    gs_index_set_value(&following->version->index, following->indexed, &value, following->changed);
+    return 0;
 }
 
 static int follow_field(const struct following *following, uint32_t field) {
@@ -228,27 +215,29 @@ static int follow_field(const struct following *following, uint32_t field) {
     bool is_set = edits == related && gs_aggregate_field(following->aggregate, &path, NULL) == GS_TYPE_SET;
     uint32_t size = is_set ? gs_aggregate_count_entries(following->aggregate, &path) : 0;
     /* A set with more elements than edits was there before them, too. */
-    return size > edits ? follow_set(following, field, &path, size, edits) : follow_value(following, field, &path);
+    if (size <= edits) {
+        return follow_value(following, field, &path);
+    }
+    follow_set(following, field, &path, size, edits);
+    return 0;
 }
 
-static int follow_version(const struct following *following, struct gs_slice id) {
+static void follow_version(const struct following *following, struct gs_slice id) {
     int result = following->indexed != NULL ? 0 : NEEDS_ALL;
     for (uint32_t i = 0; i < following->version->fields.count && result == 0; i++) {
         result = follow_field(following, i);
     }
     if (result == NEEDS_ALL) {
         bool changed = false;
-        result = gs_index_version_put(following->indexes, following->version, id, following->aggregate, &changed);
+        gs_index_version_put(following->indexes, following->version, id, following->aggregate, &changed);
         *following->changed = *following->changed || changed;
     }
-    return result;
 }
 
-static int follow(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_aggregate *aggregate,
-                  const struct gs_delta *delta, bool is_volatile) {
+static void follow(struct gs_core *core, struct gs_slice type, struct gs_slice id, const struct gs_aggregate *aggregate,
+                   const struct gs_delta *delta, bool is_volatile) {
     struct gs_type_index *all = gs_type_index_find(core, type);
-    int error = 0;
-    for (int i = 0; all != NULL && i < 2 && error == 0; i++) {
+    for (int i = 0; all != NULL && i < 2; i++) {
         struct gs_index_version *version = i == 0 ? all->ready : all->next;
         bool changed = false;
         if (version == NULL || version->is_volatile != is_volatile) {
@@ -261,23 +250,22 @@ static int follow(struct gs_core *core, struct gs_slice type, struct gs_slice id
                                                 .aggregate = aggregate,
                                                 .delta = delta,
                                                 .changed = &changed};
-            error = follow_version(&following, id);
+            follow_version(&following, id);
         } else {
             changed = gs_index_remove(&version->index, id);
         }
         core->indexes->touched = changed && !is_volatile ? all : core->indexes->touched;
     }
-    return error;
 }
 
-int gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                      const struct gs_aggregate *aggregate, bool is_volatile) {
-    return follow(core, type, id, aggregate, NULL, is_volatile);
+void gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                       const struct gs_aggregate *aggregate, bool is_volatile) {
+    follow(core, type, id, aggregate, NULL, is_volatile);
 }
 
-int gs_indexes_follow_delta(struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                            const struct gs_aggregate *aggregate, const struct gs_delta *delta) {
-    return follow(core, type, id, aggregate, delta, false);
+void gs_indexes_follow_delta(struct gs_core *core, struct gs_slice type, struct gs_slice id,
+                             const struct gs_aggregate *aggregate, const struct gs_delta *delta) {
+    follow(core, type, id, aggregate, delta, false);
 }
 
 void gs_indexes_touch(struct gs_core *core, uint64_t group) {
@@ -289,26 +277,24 @@ void gs_indexes_touch(struct gs_core *core, uint64_t group) {
 }
 
 /* Adds a loaded state to each version that lacks it. A ready one does if the state was unreadable during its build. */
-static int build_in(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *aggregate) {
+static void build_in(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *aggregate) {
     struct gs_type_index *all = gs_type_index_find(core, gs_cell_type(cell));
-    int error = 0;
-    for (int i = 0; all != NULL && i < 2 && error == 0 && !cell->expired && gs_aggregate_exists(aggregate); i++) {
+    for (int i = 0; all != NULL && i < 2 && !cell->expired && gs_aggregate_exists(aggregate); i++) {
         struct gs_index_version *version = i == 0 ? all->ready : all->next;
         bool changed = false;
         if (version != NULL && !version->is_volatile && gs_index_get(&version->index, gs_cell_id(cell)) == NULL) {
-            error = gs_index_version_put(core->indexes, version, gs_cell_id(cell), aggregate, &changed);
-            error = error != 0 ? error : gs_keep_renew_marks(core, cell);
+            gs_index_version_put(core->indexes, version, gs_cell_id(cell), aggregate, &changed);
+            gs_keep_renew_marks(core, cell);
         }
     }
-    return error;
 }
 
-int gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell) {
-    return build_in(core, cell, cell->aggregate);
+void gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell) {
+    build_in(core, cell, cell->aggregate);
 }
 
-int gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *state) {
-    return build_in(core, cell, state);
+void gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *state) {
+    build_in(core, cell, state);
 }
 
 uint64_t gs_indexes_bytes(const struct gs_core *core) {

@@ -3,8 +3,6 @@
 #include "node/core/index/edit.h"
 #include "node/core/index/find.h"
 
-#include <globalstate/error.h>
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,41 +51,28 @@ struct gs_indexed *gs_index_get(const struct gs_index *index, struct gs_slice id
 
 static struct gs_indexed *add_aggregate(struct gs_index *index, struct gs_slice id) {
     struct gs_indexed *indexed = calloc(1, sizeof *indexed + id.length);
-    if (indexed == NULL) {
-        return NULL;
-    }
     memcpy(indexed->id, id.bytes, id.length);
     indexed->entry.key = gs_slice_make(indexed->id, id.length);
-    if (gs_order_insert(&index->ids, &indexed->entry) != 0) {
-        free(indexed);
-        return NULL;
-    }
+    gs_order_insert(&index->ids, &indexed->entry);
     index->bytes += sizeof *indexed + id.length + OVERHEAD;
     return indexed;
 }
 
 /* Inserts an item after `before`. */
-static int add_item(struct gs_index *index, struct gs_indexed *indexed, struct gs_table_entry *before,
-                    const struct gs_index_value *value) {
+static void add_item(struct gs_index *index, struct gs_indexed *indexed, struct gs_table_entry *before,
+                     const struct gs_index_value *value) {
     struct gs_slice id = indexed->entry.key;
     size_t length = value->key.length + id.length;
     struct gs_index_item *item = malloc(item_size(value->place, length));
-    if (item == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(item->bytes, value->key.bytes, value->key.length);
     memcpy(item->bytes + value->key.length, id.bytes, id.length);
     item->of = indexed;
     item->entry = (struct gs_table_entry){.hash = value->place, .key = gs_slice_make(item->bytes, length)};
-    if (gs_order_insert(list_of(index, value->place), &item->entry) != 0) {
-        free(item);
-        return GS_ENOMEM;
-    }
+    gs_order_insert(list_of(index, value->place), &item->entry);
     link_behind(&item->entry, before->next);
     link_behind(before, &item->entry);
     indexed->entry.hash |= element_bit(value->place);
     index->bytes += item_size(value->place, length) + OVERHEAD;
-    return 0;
 }
 
 static void drop_item(struct gs_index *index, struct gs_table_entry *before) {
@@ -115,26 +100,26 @@ static bool has_exactly(const struct gs_indexed *indexed, const struct gs_index_
 }
 
 /* Merges the existing items with the new values. Both are sorted. */
-static int change(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *values,
-                  uint32_t count) {
+static void change(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *values,
+                   uint32_t count) {
     struct gs_table_entry *at = &indexed->entry;
-    int error = 0;
-    for (uint32_t i = 0; i < count && error == 0; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         while (next_item(at) != NULL && compare(next_item(at), &values[i]) < 0) {
             drop_item(index, at);
         }
         if (next_item(at) == NULL || compare(next_item(at), &values[i]) > 0) {
             bool again = i > 0 && at != &indexed->entry && compare((struct gs_index_item *)at, &values[i]) == 0;
-            error = again ? 0 : add_item(index, indexed, at, &values[i]);
-            at = again || error != 0 ? at : at->next;
+            if (!again) {
+                add_item(index, indexed, at, &values[i]);
+            }
+            at = again ? at : at->next;
         } else {
             at = at->next;
         }
     }
-    while (error == 0 && next_item(at) != NULL) {
+    while (next_item(at) != NULL) {
         drop_item(index, at);
     }
-    return error;
 }
 
 static int compare_items(const void *a, const void *b) {
@@ -143,15 +128,12 @@ static int compare_items(const void *a, const void *b) {
                    &(struct gs_index_value){.place = other->entry.hash, .key = gs_index_item_value(other)});
 }
 
-static int sort_items(struct gs_indexed *indexed) {
+static void sort_items(struct gs_indexed *indexed) {
     size_t count = 0;
     for (const struct gs_table_entry *it = indexed->entry.next; it != NULL; it = it->next) {
         count++;
     }
     struct gs_index_item **items = (struct gs_index_item **)calloc(count + 1, sizeof(struct gs_index_item *));
-    if (items == NULL) {
-        return GS_ENOMEM;
-    }
     for (size_t i = 0; i < count; i++) {
         items[i] = next_item(i > 0 ? &items[i - 1]->entry : &indexed->entry);
     }
@@ -161,33 +143,29 @@ static int sort_items(struct gs_indexed *indexed) {
     }
     free((void *)items);
     indexed->entry.hash &= ~unsorted;
-    return 0;
 }
 
-int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
-                 bool *ret_changed) {
+void gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
+                  bool *ret_changed) {
     struct gs_indexed *indexed = gs_index_get(index, id);
-    if (indexed != NULL && (indexed->entry.hash & unsorted) != 0 && sort_items(indexed) != 0) {
-        return GS_ENOMEM;
+    if (indexed != NULL && (indexed->entry.hash & unsorted) != 0) {
+        sort_items(indexed);
     }
     *ret_changed = indexed == NULL || !has_exactly(indexed, values, count);
     if (!*ret_changed) {
-        return 0;
+        return;
     }
     if (indexed != NULL) {
         gs_index_scans_remove(index, indexed);
     } else {
         indexed = add_aggregate(index, id);
     }
-    int error = indexed != NULL ? change(index, indexed, values, count) : GS_ENOMEM;
-    if (error == 0) {
-        indexed->entry.hash = 0;
-        for (uint32_t i = 0; i < count; i++) {
-            indexed->entry.hash |= element_bit(values[i].place);
-        }
-        gs_index_scans_add(index, indexed);
+    change(index, indexed, values, count);
+    indexed->entry.hash = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        indexed->entry.hash |= element_bit(values[i].place);
     }
-    return error;
+    gs_index_scans_add(index, indexed);
 }
 
 bool gs_indexed_may_have_elements(const struct gs_indexed *indexed, uint32_t field) {
@@ -203,25 +181,24 @@ static struct gs_table_entry *find_before(struct gs_indexed *indexed, uint64_t p
     return at;
 }
 
-int gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,
-                       bool *changed) {
+void gs_index_set_value(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *value,
+                        bool *changed) {
     struct gs_table_entry *before = find_before(indexed, value->place);
     bool has_one = before->next != NULL && before->next->hash == value->place;
     if (has_one && compare(next_item(before), value) == 0) {
-        return 0;
+        return;
     }
     *changed = true;
     gs_index_scans_remove(index, indexed);
-    int error = add_item(index, indexed, before, value);
-    if (error == 0 && has_one) {
+    add_item(index, indexed, before, value);
+    if (has_one) {
         drop_item(index, before->next);
     }
     gs_index_scans_add(index, indexed);
-    return error;
 }
 
-int gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *element,
-                         bool is_member, bool *changed) {
+void gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, const struct gs_index_value *element,
+                          bool is_member, bool *changed) {
     uint8_t bytes[GS_INDEX_KEY_MAX];
     struct gs_order_place place;
     memcpy(bytes, element->key.bytes, element->key.length);
@@ -230,19 +207,17 @@ int gs_index_set_element(struct gs_index *index, struct gs_indexed *indexed, con
     const struct gs_table_entry *entry = gs_order_until(list_of(index, element->place), key, &place);
     bool was_member = entry != NULL && gs_slice_compare(entry->key, key) == 0;
     if (was_member == is_member) {
-        return 0;
+        return;
     }
-    int error = 0;
     *changed = true;
     gs_index_scans_remove(index, indexed);
     if (was_member) {
         drop_item(index, entry_before((const struct gs_index_item *)entry));
     } else {
-        error = add_item(index, indexed, find_before(indexed, GS_INDEX_ELEMENTS), element);
+        add_item(index, indexed, find_before(indexed, GS_INDEX_ELEMENTS), element);
         indexed->entry.hash |= unsorted;
     }
     gs_index_scans_add(index, indexed);
-    return error;
 }
 
 static void take_out(struct gs_index *index, struct gs_indexed *indexed) {

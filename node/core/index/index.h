@@ -48,10 +48,9 @@ struct gs_index {
 };
 
 /* Replaces all indexed values of the aggregate `id`. `values` must be sorted by `place` and then by `key`, and include
- * one for each field. Of duplicates, the first counts. Sets `*ret_changed` if they differ from the old values. Returns
- * 0, or GS_ENOMEM, which may leave the aggregate partly indexed. */
-int gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
-                 bool *ret_changed);
+ * one for each field. Of duplicates, the first counts. Sets `*ret_changed` if they differ from the old values. */
+void gs_index_put(struct gs_index *index, struct gs_slice id, const struct gs_index_value *values, uint32_t count,
+                  bool *ret_changed);
 /* Removes the aggregate. Returns true if it was in the index. */
 bool gs_index_remove(struct gs_index *index, struct gs_slice id);
 struct gs_indexed *gs_index_get(const struct gs_index *index, struct gs_slice id);

@@ -28,66 +28,60 @@ struct gs_index_search {
     uint32_t key_count;
 };
 
-static int respond_with(struct gs_command *command, int error, struct gs_update *update) {
+static void respond_with(struct gs_command *command, int error, struct gs_update *update) {
     command->error = error;
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }
 
-/* Copies the matching ids and the next page's cursor to the command's arena. Returns 0 or GS_ENOMEM. */
-static int take_found(struct gs_index_search *search, const char **ret_next) {
+/* Copies the matching ids and the next page's cursor to the command's arena. */
+static void take_found(struct gs_index_search *search, const char **ret_next) {
     struct gs_command *command = search->command;
     const struct gs_index_scan *scan = &search->scan;
     uint32_t limit = search->query.limit;
     uint32_t count = scan->found_count < limit ? scan->found_count : limit;
     struct gs_read_key *keys = gs_arena_alloc(&command->arena, (count + 1) * sizeof *keys);
-    for (uint32_t i = 0; keys != NULL && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct gs_slice id = scan->found[i]->entry.key;
         keys[i] = (struct gs_read_key){command->request.list.type,
                                        gs_slice_make(gs_arena_copy(&command->arena, id.bytes, id.length), id.length)};
-        if (keys[i].aggregate_id.bytes == NULL) {
-            return GS_ENOMEM;
-        }
     }
     search->keys = keys;
-    search->key_count = keys != NULL ? count : 0;
+    search->key_count = count;
     *ret_next = NULL;
-    if (keys != NULL && scan->found_count > limit) {
+    if (scan->found_count > limit) {
         *ret_next = gs_index_params_cursor(&search->params, &search->query, scan->found[limit - 1], &command->arena);
-        return *ret_next != NULL ? 0 : GS_ENOMEM;
     }
-    return keys != NULL ? 0 : GS_ENOMEM;
 }
 
-static int respond(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
+static void respond(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
     struct gs_command *command = search->command;
     const struct gs_type_index *all = gs_type_index_find(core, command->request.list.type);
     const char *next = NULL;
-    int lost = 0;
     command->result.list.count = search->scan.count;
-    int error = command->request.list.count_only ? 0 : take_found(search, &next);
+    if (!command->request.list.count_only) {
+        take_found(search, &next);
+    }
     gs_index_scan_close(&search->scan);
-    if (error != 0) {
-        return respond_with(command, error, update);
-    }
     if (command->request.list.count_only) {
-        return gs_group_answer(core, command, all->group, update);
+        gs_group_answer(core, command, all->group, update);
+        return;
     }
-    if (gs_cold_holds_keys(core, command, search->keys, search->key_count, update, &lost) || lost != 0) {
-        return lost; /* the query runs again once the states are loaded */
+    if (gs_cold_holds_keys(core, command, search->keys, search->key_count, update)) {
+        return; /* the query runs again once the states are loaded */
     }
-    return gs_list_found(core, command, search->keys, search->key_count, next, all->group, update);
+    gs_list_found(core, command, search->keys, search->key_count, next, all->group, update);
 }
 
-/* Runs one step of the query. Returns true if this search has ended, or the core has failed. */
-static bool resume(struct gs_core *core, struct gs_index_search *search, struct gs_update *update, int *ret_error) {
+/* Runs one step of the query. Returns true if this search has ended. */
+static bool resume(struct gs_core *core, struct gs_index_search *search, struct gs_update *update) {
     if (search->scan.index == NULL) {
-        *ret_error = gs_index_command(core, search->command, update);
+        gs_index_command(core, search->command, update);
         return true;
     }
     if (!gs_index_scan_run(&search->scan, STEPS)) {
         return false;
     }
-    *ret_error = respond(core, search, update);
+    respond(core, search, update);
     return true;
 }
 
@@ -110,14 +104,11 @@ static int read_query(struct gs_core *core, struct gs_command *command, struct g
     return error;
 }
 
-int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_index_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_LIST);
     const struct gs_type_index *all = gs_type_index_find(core, command->request.list.type);
     struct gs_index_version *version = all != NULL ? all->ready : NULL;
     struct gs_index_search *search = gs_arena_alloc(&command->arena, sizeof *search);
-    if (search == NULL) {
-        return respond_with(command, GS_ENOMEM, update);
-    }
     *search = (struct gs_index_search){0};
     int error = read_query(core, command, search, version);
     if (error == GS_EINDEXING && all != NULL && all->has_no_room) {
@@ -125,37 +116,36 @@ int gs_index_command(struct gs_core *core, struct gs_command *command, struct gs
         memcpy(field, command->problem.field, sizeof field);
         (void)gs_problem_set(&command->problem, error, field, "\"%s\" has no index: %s", field, GS_INDEX_NO_ROOM);
     }
-    error = error != 0 ? error : gs_index_scan_open(&search->scan, &version->index, &search->query);
     if (error != 0) {
-        return respond_with(command, error, update);
+        respond_with(command, error, update);
+        return;
     }
-    if (resume(core, search, update, &error)) {
-        return error;
+    gs_index_scan_open(&search->scan, &version->index, &search->query);
+    if (resume(core, search, update)) {
+        return;
     }
     if (gs_waits_count(core, GS_LINE_QUERY) >= SEARCHES_MAX) {
         gs_index_scan_close(&search->scan);
-        return respond_with(command, GS_EOVERLOADED, update);
+        respond_with(command, GS_EOVERLOADED, update);
+        return;
     }
     command->wait.search = search;
     gs_gate_wait(command, GS_WAIT_QUERY, UINT64_MAX);
     gs_waits_add(core, command, update);
     core->indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
-    return 0;
 }
 
 /* Runs one step of the oldest query, and moves it to the end of the queue. */
-int gs_searches_resume(struct gs_core *core, struct gs_update *update) {
+void gs_searches_resume(struct gs_core *core, struct gs_update *update) {
     struct gs_indexes *indexes = core->indexes;
-    int error = 0;
     if (core->stats.waiting[GS_WAIT_QUERY] == 0 || core->mono_ms < indexes->search_mono_ms) {
-        return 0;
+        return;
     }
     struct gs_command *command = gs_waits_pop(core, GS_LINE_QUERY);
     indexes->search_mono_ms = core->mono_ms + SEARCH_MS;
-    if (!resume(core, command->wait.search, update, &error)) {
+    if (!resume(core, command->wait.search, update)) {
         gs_waits_add(core, command, update);
     }
-    return error;
 }
 
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index) {
@@ -181,7 +171,6 @@ static struct gs_slice report_name(struct gs_report *report, const struct gs_sch
     names[0] = field->declared;
     gs_path_write(&(struct gs_path){.depth = field->path.depth, .names = names}, &text);
     struct gs_slice name = gs_report_slice(report, gs_slice_make(text.bytes, text.length));
-    report->error = text.failed != 0 ? text.failed : report->error;
     gs_buffer_close(&text);
     return name;
 }
@@ -209,15 +198,14 @@ static struct gs_index_progress report_progress(struct gs_report *report, const 
     };
 }
 
-int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_indexes_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_INDEXES);
     const struct gs_type_index *all = gs_type_index_find(core, command->request.indexes.type);
     const struct gs_rules *rules = gs_rules_find(core, command->request.indexes.type);
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_indexes_result *result = &command->result.indexes;
     uint64_t count = 0;
-    int error =
-        gs_list_count(core, &(struct gs_list_request){.type = command->request.indexes.type}, &command->arena, &count);
+    gs_list_count(core, &(struct gs_list_request){.type = command->request.indexes.type}, &command->arena, &count);
     uint32_t fields = all != NULL && rules != NULL ? rules->schema.count : 0;
     *result = (struct gs_indexes_result){.items = gs_report_array(&report, fields, sizeof *result->items)};
     for (uint32_t i = 0; result->items != NULL && i < fields; i++) {
@@ -226,5 +214,5 @@ int gs_indexes_command(struct gs_core *core, struct gs_command *command, struct 
             result->items[result->count++] = report_progress(&report, all, field, count);
         }
     }
-    return respond_with(command, error != 0 ? error : report.error, update);
+    respond_with(command, 0, update);
 }

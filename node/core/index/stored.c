@@ -27,14 +27,14 @@ static struct gs_index_version *newest_version(const struct gs_core *core, struc
     return version != NULL && !version->is_volatile ? version : NULL;
 }
 
-int gs_stored_values_encode(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
-                            struct gs_slice *ret_values) {
+void gs_stored_values_encode(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
+                             struct gs_slice *ret_values) {
     const struct gs_index_version *version = newest_version(core, gs_cell_type(cell));
     const struct gs_indexed *indexed = version != NULL ? gs_index_get(&version->index, gs_cell_id(cell)) : NULL;
     struct gs_buffer *out = &core->indexes->value;
     *ret_values = (struct gs_slice){0};
     if (indexed == NULL) {
-        return 0;
+        return;
     }
     out->length = 0;
     gs_write_bin(out, version->fields_hash, sizeof version->fields_hash);
@@ -44,52 +44,40 @@ int gs_stored_values_encode(struct gs_core *core, const struct gs_cell *cell, st
         gs_write_uint(out, it->hash);
         gs_write_bin(out, key.bytes, key.length);
     }
-    if (out->failed != 0 || out->length > GS_KEEP_INDEXED_MAX) {
-        return out->failed;
+    if (out->length <= GS_KEEP_INDEXED_MAX) {
+        *ret_values = gs_slice_make(gs_arena_copy(arena, out->bytes, out->length), out->length);
     }
-    *ret_values = gs_slice_make(gs_arena_copy(arena, out->bytes, out->length), out->length);
-    return ret_values->bytes != NULL ? 0 : GS_ENOMEM;
 }
 
-int gs_stored_values_extract(const struct gs_core *core, const struct gs_index_version *fields,
-                             const struct gs_aggregate *aggregate, uint8_t **ret_bytes, size_t *ret_length) {
+void gs_stored_values_extract(const struct gs_core *core, const struct gs_index_version *fields,
+                              const struct gs_aggregate *aggregate, uint8_t **ret_bytes, size_t *ret_length) {
     struct gs_indexes *indexes = core->indexes;
     struct gs_buffer *out = &indexes->value;
-    if (gs_index_version_collect(indexes, fields, aggregate) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_index_version_collect(indexes, fields, aggregate);
     out->length = 0;
     gs_write_bin(out, fields->fields_hash, sizeof fields->fields_hash);
     for (uint32_t i = 0; i < indexes->value_count && out->length <= GS_KEEP_INDEXED_MAX; i++) {
         gs_write_uint(out, indexes->values[i].place);
         gs_write_bin(out, indexes->values[i].key.bytes, indexes->values[i].key.length);
     }
-    if (out->failed != 0 || out->length > GS_KEEP_INDEXED_MAX) {
-        return out->failed;
+    if (out->length > GS_KEEP_INDEXED_MAX) {
+        return;
     }
     uint8_t *bytes = malloc(out->length);
-    if (bytes == NULL) {
-        return GS_ENOMEM;
-    }
     *ret_bytes = memcpy(bytes, out->bytes, out->length);
     *ret_length = out->length;
-    return 0;
 }
 
-int gs_stored_values_restore(struct gs_core *core, struct gs_cell *cell, struct gs_slice values) {
+void gs_stored_values_restore(struct gs_core *core, struct gs_cell *cell, struct gs_slice values) {
     struct gs_indexes *indexes = core->indexes;
     if (values.length == 0) {
-        return 0;
+        return;
     }
     struct gs_stored_values *stored = gs_arena_alloc(&indexes->stored_arena, sizeof *stored + values.length);
-    if (stored == NULL) {
-        return GS_ENOMEM;
-    }
     *stored = (struct gs_stored_values){.cell = cell, .version = cell->version, .length = (uint16_t)values.length};
     memcpy(stored->bytes, values.bytes, values.length);
     *(indexes->stored_first != NULL ? &indexes->stored_last->next : &indexes->stored_first) = stored;
     indexes->stored_last = stored;
-    return 0;
 }
 
 static int check_delta(void *context, const struct gs_delta *delta) {
@@ -124,32 +112,32 @@ static uint32_t decode(const struct gs_index_version *version, const struct gs_s
     return fits && gs_reader_finish(&reader) == 0 && fields == version->fields.count ? count : 0;
 }
 
-static int use(struct gs_core *core, const struct gs_stored_values *stored) {
+static void use(struct gs_core *core, const struct gs_stored_values *stored) {
     struct gs_index_value values[VALUES_MAX];
     const struct gs_cell *cell = stored->cell;
     struct gs_index_version *version = newest_version(core, gs_cell_type(cell));
     if (version == NULL || !cell->listed || gs_index_get(&version->index, gs_cell_id(cell)) != NULL ||
         !is_current(core, version, stored)) {
-        return 0;
+        return;
     }
     const uint32_t count = decode(version, stored, values);
     gs_index_values_sort(values, count);
     bool changed = false;
-    return count > 0 ? gs_index_put(&version->index, gs_cell_id(cell), values, count, &changed) : 0;
+    if (count > 0) {
+        gs_index_put(&version->index, gs_cell_id(cell), values, count, &changed);
+    }
 }
 
-int gs_stored_values_use(struct gs_core *core, bool *ret_more) {
+void gs_stored_values_use(struct gs_core *core, bool *ret_more) {
     struct gs_indexes *indexes = core->indexes;
-    int error = 0;
-    for (int i = 0; i < USED_AT_ONCE && indexes->stored_first != NULL && error == 0; i++) {
-        error = use(core, indexes->stored_first);
+    for (int i = 0; i < USED_AT_ONCE && indexes->stored_first != NULL; i++) {
+        use(core, indexes->stored_first);
         indexes->stored_first = indexes->stored_first->next;
     }
     *ret_more = indexes->stored_first != NULL;
     if (!*ret_more) {
         gs_stored_values_close(core);
     }
-    return error;
 }
 
 void gs_stored_values_close(struct gs_core *core) {

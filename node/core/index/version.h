@@ -33,12 +33,12 @@ struct gs_type_index {
 };
 
 struct gs_type_index *gs_type_index_find(const struct gs_core *core, struct gs_slice type);
-/* Collects the value or the elements of each indexed field in `indexes->values`, sorted. Returns 0 or GS_ENOMEM. */
-int gs_index_version_collect(struct gs_indexes *indexes, const struct gs_index_version *version,
-                             const struct gs_aggregate *aggregate);
-/* Adds the aggregate to this version of an index, or updates its values there. Returns 0 or GS_ENOMEM. */
-int gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
-                         const struct gs_aggregate *aggregate, bool *ret_changed);
+/* Collects the value or the elements of each indexed field in `indexes->values`, sorted. */
+void gs_index_version_collect(struct gs_indexes *indexes, const struct gs_index_version *version,
+                              const struct gs_aggregate *aggregate);
+/* Adds the aggregate to this version of an index, or updates its values there. */
+void gs_index_version_put(struct gs_indexes *indexes, struct gs_index_version *version, struct gs_slice id,
+                          const struct gs_aggregate *aggregate, bool *ret_changed);
 /* True if the delta may change an aggregate's values in this version of an index. */
 bool gs_index_version_is_affected(const struct gs_index_version *version, const struct gs_delta *delta);
 /* Sorts values as gs_index_put requires. */
@@ -46,7 +46,7 @@ void gs_index_values_sort(struct gs_index_value *values, uint32_t count);
 /* Takes a version of an index out of use: its queries restart, and it is freed incrementally. NULL is allowed. */
 void gs_index_version_retire(struct gs_core *core, struct gs_index_version *version);
 void gs_searches_restart(struct gs_core *core, const struct gs_index *index);
-/* Continues the queued queries. Returns 0 or GS_ENOMEM. */
-int gs_searches_resume(struct gs_core *core, struct gs_update *update);
+/* Continues the queued queries. */
+void gs_searches_resume(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -59,9 +59,8 @@ static int find_field(const struct reading *reading, const char *parameter, stru
     struct gs_path path = {0};
     int error = gs_path_parse(pointer, reading->arena, &path);
     if (error != 0 || path.depth == 0) {
-        return error == GS_ENOMEM ? gs_problem_set(reading->problem, error, NULL, "%s", gs_error_message(error))
-                                  : gs_problem_set(reading->problem, GS_EINVAL, parameter,
-                                                   "must name a field with a JSON Pointer, like /price");
+        return gs_problem_set(reading->problem, GS_EINVAL, parameter,
+                              "must name a field with a JSON Pointer, like /price");
     }
     const struct gs_schema_field *field = gs_schema_find(params->schema, &path);
     if (field == NULL || !field->index) {
@@ -108,26 +107,23 @@ static int read_operand(const struct reading *reading, const struct gs_schema_fi
         gs_write_str(out, text.bytes, text.length);
     }
     enum gs_kind kind = gs_value_kind(gs_slice_make(out->bytes, out->length));
-    if (out->failed == 0 && holds_numbers(field) && kind != GS_KIND_INT && kind != GS_KIND_DOUBLE) {
+    if (holds_numbers(field) && kind != GS_KIND_INT && kind != GS_KIND_DOUBLE) {
         return gs_problem_set(reading->problem, GS_EINVAL, "where",
                               "compares a numeric field with \"%.*s\", which is not a number", shown_length(text),
                               (const char *)text.bytes);
     }
-    if (out->failed == 0 && holds_switches(field) && kind != GS_KIND_BOOL) {
+    if (holds_switches(field) && kind != GS_KIND_BOOL) {
         return gs_problem_set(reading->problem, GS_EINVAL, "where",
                               "compares a boolean field with \"%.*s\", which is not true or false", shown_length(text),
                               (const char *)text.bytes);
     }
-    return out->failed == 0 ? 0 : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
+    return 0;
 }
 
 /* Concatenates `key` and `more` in the arena. With `end`, the bound covers every id after the key, but no longer string
  * with that prefix (key.h). */
 static struct gs_slice make_bound(const struct reading *reading, struct gs_slice key, struct gs_slice more, bool end) {
     uint8_t *bytes = gs_arena_alloc(reading->arena, key.length + more.length + 1);
-    if (bytes == NULL) {
-        return (struct gs_slice){0};
-    }
     memcpy(bytes, key.bytes, key.length);
     if (more.length > 0) {
         memcpy(bytes + key.length, more.bytes, more.length);
@@ -136,7 +132,7 @@ static struct gs_slice make_bound(const struct reading *reading, struct gs_slice
     return gs_slice_make(bytes, key.length + more.length + (end ? 1 : 0));
 }
 
-static int make_range(const struct reading *reading, enum how how, struct gs_slice key, struct gs_index_range *range) {
+static void make_range(const struct reading *reading, enum how how, struct gs_slice key, struct gs_index_range *range) {
     const struct gs_slice nothing = {0};
     const uint8_t next_kind = (uint8_t)(key.bytes[0] + 1);
     bool exact = how == EQ || how == HAS;
@@ -149,9 +145,6 @@ static int make_range(const struct reading *reading, enum how how, struct gs_sli
                   : how == LT  ? range->value
                   : how == LTE ? make_bound(reading, key, nothing, true)
                                : make_bound(reading, gs_slice_make(&next_kind, 1), nothing, false);
-    return range->value.bytes != NULL && range->from.bytes != NULL && range->last.bytes != NULL
-               ? 0
-               : gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
 }
 
 /* Where the first operator begins in the text; its length if there is none. */
@@ -193,8 +186,7 @@ static int read_filter(const struct reading *reading, struct gs_slice text, stru
     error = read_operand(reading, field, gs_slice_make(text.bytes + end, text.length - end), &value);
     if (error == 0) {
         gs_index_key_write(gs_slice_make(value.bytes, value.length), how == HAS, &key);
-        error = key.failed != 0 ? gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM))
-                                : make_range(reading, how, gs_slice_make(key.bytes, key.length), ret_range);
+        make_range(reading, how, gs_slice_make(key.bytes, key.length), ret_range);
     }
     ret_range->place = number | (how == HAS ? GS_INDEX_ELEMENTS : 0);
     gs_buffer_close(&value);
@@ -224,9 +216,6 @@ static int read_cursor(const struct reading *reading, struct gs_index_query *que
                               "is not the \"next\" value of a page sorted by id");
     }
     uint8_t *bytes = gs_arena_alloc(reading->arena, cursor.length + 1);
-    if (bytes == NULL) {
-        return gs_problem_set(reading->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     make_check(reading->params->order, check);
     int malformed =
         sodium_base642bin(bytes, cursor.length, (const char *)cursor.bytes, cursor.length, NULL, &length, NULL, BASE64);
@@ -248,10 +237,8 @@ const char *gs_index_params_cursor(const struct gs_index_params *params, const s
     struct gs_slice id = last->entry.key;
     if (!query->by_field) {
         char *copy = gs_arena_alloc(arena, id.length + 1);
-        if (copy != NULL) {
-            memcpy(copy, id.bytes, id.length);
-            copy[id.length] = '\0';
-        }
+        memcpy(copy, id.bytes, id.length);
+        copy[id.length] = '\0';
         return copy;
     }
     const struct gs_index_item *item = gs_indexed_item(last, query->field);
@@ -259,9 +246,6 @@ const char *gs_index_params_cursor(const struct gs_index_params *params, const s
     size_t size = sodium_base64_encoded_len(length, BASE64);
     uint8_t *bytes = gs_arena_alloc(arena, length);
     char *text = gs_arena_alloc(arena, size);
-    if (bytes == NULL || text == NULL) {
-        return NULL;
-    }
     make_check(params->order, bytes);
     gs_put_be(bytes + CHECK_SIZE, gs_index_item_value(item).length, 2);
     memcpy(bytes + CHECK_SIZE + 2, item->entry.key.bytes, item->entry.key.length);
@@ -275,9 +259,6 @@ int gs_index_params_read(const struct gs_index_params *params, struct gs_arena *
     struct gs_slice order = params->order;
     const struct gs_schema_field *field = NULL;
     struct gs_index_range *ranges = gs_arena_alloc(arena, (params->where_count + 1) * sizeof *ranges);
-    if (ranges == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     query.ranges = ranges;
     int error = 0;
     for (uint32_t i = 0; i < params->where_count && error == 0; i++) {

@@ -35,7 +35,7 @@ struct gs_index_params {
 };
 
 /* Parses the parameters into a query in the arena. The caller sets its `limit` and `counts`. Returns 0, or
- * GS_ENOTINDEXED, GS_EINDEXING, GS_EINVAL or GS_ENOMEM with a problem that names the field or parameter. */
+ * GS_ENOTINDEXED, GS_EINDEXING or GS_EINVAL with a problem that names the field or parameter. */
 int gs_index_params_read(const struct gs_index_params *params, struct gs_arena *arena, struct gs_index_query *ret_query,
                          struct gs_problem *problem);
 /* Returns the cursor of the page that follows `last`, as a NUL-terminated string in the arena, or NULL. */

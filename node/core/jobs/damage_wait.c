@@ -32,22 +32,27 @@ bool gs_damage_wait(struct gs_core *core, struct gs_comparison *c, struct gs_reb
 }
 
 /* Asks again for all that waited. */
-static int ask_again(struct gs_core *core, struct gs_update *update) {
+static void ask_again(struct gs_core *core, struct gs_update *update) {
     core->damage->waiting = 0;
-    return gs_compares_retry_rebuilds(core, update);
+    gs_compares_retry_rebuilds(core, update);
 }
 
-int gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+void gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     gs_jobs_scanned(core, event->healed.records, event->healed.left, event->healed.refused);
     core->damage->failed = event->healed.left > 0 || event->healed.refused;
     gs_lost_scanned(core, !core->damage->failed && event->healed.records == 0);
     core->damage->failed_mono_ms = core->mono_ms;
-    return core->damage->waiting > 0 ? ask_again(core, update) : 0;
+    if (core->damage->waiting > 0) {
+        ask_again(core, update);
+    }
 }
 
 int gs_damage_tick(struct gs_core *core, struct gs_update *update) {
     if (core->damage->failed && core->mono_ms - core->damage->failed_mono_ms >= HEAL_WAIT_MS) {
         core->damage->failed = false; /* the next one that cannot be read may have more luck */
     }
-    return core->damage->waiting > 0 && core->mono_ms >= core->damage->deadline_mono_ms ? ask_again(core, update) : 0;
+    if (core->damage->waiting > 0 && core->mono_ms >= core->damage->deadline_mono_ms) {
+        ask_again(core, update);
+    }
+    return 0;
 }

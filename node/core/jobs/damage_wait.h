@@ -11,7 +11,7 @@ struct gs_core_event;
 struct gs_update;
 
 bool gs_is_damage(int error);
-int gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
+void gs_damage_healed(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_damage_tick(struct gs_core *core, struct gs_update *update);
 
 /* True if a repair of the log has failed recently. */

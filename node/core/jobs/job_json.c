@@ -97,7 +97,6 @@ static void write_vector(const struct gs_core *core, const struct gs_vector *vec
     struct gs_arena arena = {0};
     struct gs_report report = {.core = core, .arena = &arena};
     gs_render_vector("vector", gs_report_vector(&report, vector), out);
-    out->failed = report.error != 0 ? report.error : out->failed;
     gs_arena_close(&arena);
 }
 

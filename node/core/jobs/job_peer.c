@@ -97,21 +97,22 @@ static int begin(struct gs_core *core, const struct gs_job *job, struct gs_sync_
     if (job->mode == GS_SYNC_HISTORY) {
         peer->stage = GS_SYNC_BEHIND;
         memcpy(peer->first_region, peer->region, sizeof peer->first_region);
-        return gs_behind_begin(core, &peer->behind);
+        gs_behind_begin(core, &peer->behind);
+        return 0;
     }
-    int error = gs_vector_copy(&peer->want_here, &link->told);
-    error = error != 0 ? error : gs_vector_copy(&peer->want_there, &core->log.stored);
+    gs_vector_copy(&peer->want_here, &link->told);
+    gs_vector_copy(&peer->want_there, &core->log.stored);
     if (job->mode != GS_SYNC_BOOTSTRAP) {
         peer->began_mono_ms = core->mono_ms; /* the wait for the link must not affect the estimates */
     }
     const uint64_t gap_max = job->scheduled ? GS_COMPARE_BEYOND_MAX / 2 : BACKLOG_EVENTS;
-    if (error == 0 && verifies(job) && count_gap(core, link) <= gap_max) {
+    if (verifies(job) && count_gap(core, link) <= gap_max) {
         return begin_compare(core, job, peer, link, update);
     }
     peer->stage = GS_SYNC_EXCHANGE;
     peer->moved_mono_ms = core->mono_ms;
     peer->missing_first = peer->missing_last = UINT64_MAX;
-    return error != 0 ? error : gs_sync_pull(core, link, true, update);
+    return gs_sync_pull(core, link, true, update);
 }
 
 /* How many events of those that were there when this began one of the two sides lacks. */
@@ -165,8 +166,9 @@ static int exchange(struct gs_core *core, const struct gs_job *job, struct gs_sy
     }
     if (missing == 0 && needs_another_exchange(core, peer, link)) {
         peer->missing_first = peer->missing_last = UINT64_MAX;
-        const int error = gs_vector_copy(&peer->want_here, &link->told);
-        return error != 0 ? error : gs_vector_copy(&peer->want_there, &core->log.stored);
+        gs_vector_copy(&peer->want_here, &link->told);
+        gs_vector_copy(&peer->want_there, &core->log.stored);
+        return 0;
     }
     const uint64_t idle_ms = idle_time_ms(core, peer);
     const bool is_gone = link->has_lost && here > 0 && core->mono_ms - peer->moved_mono_ms >= GS_JOB_GONE_MS;
@@ -247,14 +249,14 @@ static bool ask_another(struct gs_core *core, struct gs_sync_peer *peer) {
 static int look_behind(struct gs_core *core, struct gs_sync_peer *peer, struct gs_update *update) {
     struct gs_behind *behind = &peer->behind;
     char reason[GS_VERIFY_REASON_SIZE];
-    int error = gs_behind_step(core, behind, peer->link, update);
+    gs_behind_step(core, behind, peer->link, update);
     unsigned long long left = behind->total - behind->shown;
     switch (behind->state) {
     case GS_BEHIND_RUNNING:
         break;
     case GS_BEHIND_SHOWN:
         peer->converged = true;
-        return error != 0 ? error : end_peer(core, peer, GS_SYNC_COMPLETED);
+        return end_peer(core, peer, GS_SYNC_COMPLETED);
     case GS_BEHIND_GONE:
         if (ask_another(core, peer) || core->mono_ms - peer->began_mono_ms < GS_JOB_LINK_WAIT_MS) {
             break; /* a region that has just begun is not linked with all of them yet */
@@ -268,9 +270,9 @@ static int look_behind(struct gs_core *core, struct gs_sync_peer *peer, struct g
         snprintf(reason, sizeof reason, "the peer's batches do not lead to the log position of the snapshot");
         return fail_peer(core, peer, reason);
     case GS_BEHIND_SILENT:
-        return ask_another(core, peer) ? error : fail_peer(core, peer, "the peer does not respond");
+        return ask_another(core, peer) ? 0 : fail_peer(core, peer, "the peer does not respond");
     }
-    return error;
+    return 0;
 }
 
 static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job, const struct gs_sync_peer *peer) {
@@ -310,11 +312,11 @@ static uint32_t percent_of(const struct gs_core *core, const struct gs_job *job,
 }
 
 /* The bootstrap's own work; the sender may change. After it, begin() takes over. */
-static int snapshot(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer) {
+static void snapshot(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer) {
     if (!gs_bootstrap_is_active(core)) {
         peer->began_mono_ms = peer->stage == GS_SYNC_SNAPSHOT ? core->mono_ms : peer->began_mono_ms;
         peer->stage = GS_SYNC_LINKING;
-        return 0;
+        return;
     }
     peer->stage = GS_SYNC_SNAPSHOT;
     const struct gs_bootstrap_report report = gs_bootstrap_report(core);
@@ -324,7 +326,9 @@ static int snapshot(struct gs_core *core, const struct gs_job *job, struct gs_sy
     }
     peer->traffic.bytes_in = peer->base.bytes_in + report.received_bytes;
     snprintf(peer->error, sizeof peer->error, "%s", report.last_error);
-    return changed ? gs_jobs_remember(core, job) : 0;
+    if (changed) {
+        gs_jobs_remember(core, job);
+    }
 }
 
 static int step(struct gs_core *core, const struct gs_job *job, struct gs_sync_peer *peer, struct gs_update *update) {
@@ -333,9 +337,9 @@ static int step(struct gs_core *core, const struct gs_job *job, struct gs_sync_p
         peer->began_mono_ms = core->mono_ms;
     }
     if (job->mode == GS_SYNC_BOOTSTRAP && peer->stage <= GS_SYNC_SNAPSHOT) {
-        int error = snapshot(core, job, peer);
-        if (error != 0 || gs_bootstrap_is_active(core)) {
-            return error;
+        snapshot(core, job, peer);
+        if (gs_bootstrap_is_active(core)) {
+            return 0;
         }
     }
     if (peer->stage == GS_SYNC_LINKING) {

@@ -41,22 +41,18 @@ static uint32_t read_name(struct gs_slice map, const char *member, const char *c
     return at;
 }
 
-static int read_regions(struct gs_slice map, struct gs_job *job) {
+static void read_regions(struct gs_slice map, struct gs_job *job) {
     struct gs_slice list = gs_map_get(map, "regions");
     struct gs_reader reader;
     gs_reader_init(&reader, list.bytes, list.length);
     uint32_t count = gs_value_kind(list) == GS_KIND_ARRAY ? gs_read_array(&reader, GS_TRUST_MAX) : 0;
     job->peers = calloc(count + 1, sizeof *job->peers);
-    if (job->peers == NULL) {
-        return GS_ENOMEM;
-    }
     for (; count > 0 && reader.error == 0; count--) {
         struct gs_slice region = gs_read_str(&reader, GS_REGION_NAME_MAX);
         if (reader.error == 0) {
             memcpy(job->peers[job->peer_count++].region, region.bytes, region.length);
         }
     }
-    return 0;
 }
 
 static void read_types(struct gs_slice map, struct gs_job *job) {
@@ -83,13 +79,14 @@ static int restore(struct gs_slice map, struct gs_slice json, struct gs_job *job
     job->status = (enum gs_sync_status)status;
     if (job->status != GS_SYNC_QUEUED && job->status != GS_SYNC_RUNNING) {
         gs_buffer_append(&job->json, json.bytes, json.length);
-        return job->json.failed;
+        return 0;
     }
     job->status = GS_SYNC_QUEUED;
     job->resumes = (uint32_t)read_number(map, "resumed") + 1;
     job->rate = read_number(map, "rateBytesPerSecond");
     read_types(map, job);
-    return read_regions(map, job);
+    read_regions(map, job);
+    return 0;
 }
 
 /* The first line is when it began, in milliseconds; the rest is what gs_job_write made. */
@@ -104,7 +101,7 @@ static uint64_t read_first_line(struct gs_slice *note) {
     return ms;
 }
 
-int gs_job_restore(struct gs_slice json, struct gs_job **ret_job) {
+void gs_job_restore(struct gs_slice json, struct gs_job **ret_job) {
     uint64_t started_ms = read_first_line(&json);
     struct gs_buffer value = {0};
     struct gs_job *job = NULL;
@@ -113,14 +110,13 @@ int gs_job_restore(struct gs_slice json, struct gs_job **ret_job) {
                                         : GS_ETOOBIG;
     if (error == 0) {
         job = calloc(1, sizeof *job);
-        error = job == NULL ? GS_ENOMEM : restore(gs_slice_make(value.bytes, value.length), json, job);
+        error = restore(gs_slice_make(value.bytes, value.length), json, job);
     }
     gs_buffer_close(&value);
     if (error != 0) {
         gs_job_free(job);
-        return error == GS_ENOMEM ? error : 0; /* a note that is not ours to understand: as if it were lost */
+        return; /* a note that is not ours to understand: as if it were lost */
     }
     job->started_ms = started_ms;
     *ret_job = job;
-    return 0;
 }

@@ -56,18 +56,18 @@ static void write_text(const struct gs_core *core, const struct gs_job *job, str
     gs_job_write(core, job, out);
 }
 
-static int write_note(struct gs_core *core, const struct gs_job *job, bool forget) {
+static void write_note(struct gs_core *core, const struct gs_job *job, bool forget) {
     char name[GS_NOTE_NAME_MAX + 1];
     struct gs_buffer text = {0};
     snprintf(name, sizeof name, GS_JOB_NOTE_PREFIX "%s", job->id);
     if (!forget) {
         write_text(core, job, &text);
     }
-    return gs_update_note(&core->later, name, &text);
+    gs_update_note(&core->later, name, &text);
 }
 
-int gs_jobs_remember(struct gs_core *core, const struct gs_job *job) {
-    return write_note(core, job, false);
+void gs_jobs_remember(struct gs_core *core, const struct gs_job *job) {
+    write_note(core, job, false);
 }
 
 /* Makes room: the oldest job that is over is forgotten. False: all of them are under way. */
@@ -83,7 +83,7 @@ static bool make_room(struct gs_core *core) {
     if (at == jobs->count) {
         return false;
     }
-    (void)write_note(core, jobs->jobs[at], true);
+    write_note(core, jobs->jobs[at], true);
     gs_job_free(jobs->jobs[at]);
     memmove(jobs->jobs + at, jobs->jobs + at + 1, (jobs->count - at - 1) * sizeof(struct gs_job *));
     jobs->count--;
@@ -106,30 +106,26 @@ static bool keep(struct gs_core *core, struct gs_job *job) {
     return true;
 }
 
-int gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes) {
+void gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes) {
     struct gs_job *job = NULL;
     if (strncmp(name, GS_JOB_NOTE_PREFIX, sizeof GS_JOB_NOTE_PREFIX - 1) != 0) {
-        return 0;
+        return;
     }
-    int error = gs_job_restore(bytes, &job);
-    if (error == 0 && job != NULL && !keep(core, job)) {
+    gs_job_restore(bytes, &job);
+    if (job != NULL && !keep(core, job)) {
         gs_job_free(job);
     }
-    return error;
 }
 
-int gs_core_hand_on_jobs(const struct gs_core *core, struct gs_core *to) {
-    int error = 0;
+void gs_core_hand_on_jobs(const struct gs_core *core, struct gs_core *to) {
     gs_jobs_close(to); /* what the disk remembered of them is older */
     to->jobs->active = 0;
-    for (uint32_t i = 0; error == 0 && i < core->jobs->count; i++) {
+    for (uint32_t i = 0; i < core->jobs->count; i++) {
         struct gs_buffer text = {0};
         write_text(core, core->jobs->jobs[i], &text);
-        error = text.failed != 0 ? text.failed
-                                 : gs_jobs_note(to, GS_JOB_NOTE_PREFIX, gs_slice_make(text.bytes, text.length));
+        gs_jobs_note(to, GS_JOB_NOTE_PREFIX, gs_slice_make(text.bytes, text.length));
         gs_buffer_close(&text);
     }
-    return error;
 }
 
 static bool has_peer(const struct gs_job *job, const char *region) {
@@ -160,12 +156,9 @@ static bool is_wanted(const struct gs_sync_request *request, const char *region)
 }
 
 /* One peer for each other region of the trust file that is wanted. */
-static int add_peers(struct gs_core *core, const struct gs_sync_request *request, struct gs_job *job) {
+static void add_peers(struct gs_core *core, const struct gs_sync_request *request, struct gs_job *job) {
     const struct gs_trust *trust = core->config.trust;
     job->peers = calloc(trust->count + 1, sizeof *job->peers);
-    if (job->peers == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < trust->count; i++) {
         const struct gs_trust_entry *entry = &trust->entries[i];
         bool ours = strcmp(entry->region, core->origins.self->region) == 0;
@@ -178,15 +171,11 @@ static int add_peers(struct gs_core *core, const struct gs_sync_request *request
             memcpy(job->peers[job->peer_count++].region, entry->region, sizeof entry->region);
         }
     }
-    return 0;
 }
 
 static struct gs_job *new_job(struct gs_core *core, const struct gs_sync_request *request, bool scheduled) {
     struct gs_job *job = calloc(1, sizeof *job);
     uint64_t number;
-    if (job == NULL) {
-        return NULL;
-    }
     gs_rng_bytes(&core->rng, &number, sizeof number);
     snprintf(job->id, sizeof job->id, "%016llx", (unsigned long long)number);
     job->mode = request->mode;
@@ -198,10 +187,7 @@ static struct gs_job *new_job(struct gs_core *core, const struct gs_sync_request
     for (uint32_t i = 0; i < request->type_count && i < GS_JOB_TYPES_MAX; i++) {
         memcpy(job->types[job->type_count++], request->types[i].bytes, request->types[i].length);
     }
-    if (add_peers(core, request, job) != 0) {
-        gs_job_free(job);
-        return NULL;
-    }
+    add_peers(core, request, job);
     return job;
 }
 
@@ -293,33 +279,28 @@ static void settle(struct gs_core *core, struct gs_job *job) {
 }
 
 /* A job is over: only its text is kept. */
-static int close_job(struct gs_core *core, struct gs_job *job) {
+static void close_job(struct gs_core *core, struct gs_job *job) {
     bool quiet = job->scheduled && job->status == GS_SYNC_COMPLETED;
     for (uint32_t i = 0; i < job->peer_count; i++) {
         quiet = quiet && job->peers[i].converged && job->peers[i].found.differing == 0;
     }
     job->quiet = quiet;
     gs_job_write(core, job, &job->json);
-    int error = job->json.failed;
-    if (error == 0 && !quiet) {
-        error = write_note(core, job, false);
+    if (!quiet) {
+        write_note(core, job, false);
     }
     close_peers(job);
-    return error;
 }
 
-static int finish_job(struct gs_core *core, struct gs_job *job) {
+static void finish_job(struct gs_core *core, struct gs_job *job) {
     core->jobs->active--;
     settle(core, job);
-    return close_job(core, job);
+    close_job(core, job);
 }
 
 static int start_job(struct gs_core *core, const struct gs_sync_request *request, bool scheduled,
                      struct gs_job **ret_job, uint32_t *ret_bad_region) {
     struct gs_job *job = new_job(core, request, scheduled);
-    if (job == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < request->region_count; i++) {
         char region[GS_REGION_NAME_MAX + 1] = "";
         size_t length = request->regions[i].length;
@@ -341,38 +322,40 @@ static int start_job(struct gs_core *core, const struct gs_sync_request *request
     *ret_job = job;
     if (job->dry_run) {
         plan(core, job);
-        return finish_job(core, job);
+        finish_job(core, job);
+        return 0;
     }
-    return scheduled ? 0 : write_note(core, job, false);
+    if (!scheduled) {
+        write_note(core, job, false);
+    }
+    return 0;
 }
 
 /* One that an earlier process began goes on. */
-int gs_jobs_begin_bootstrap(struct gs_core *core, const char *region) {
+void gs_jobs_begin_bootstrap(struct gs_core *core, const char *region) {
     const struct gs_slice name = gs_slice_make(region, strlen(region));
     struct gs_sync_request request = {.mode = GS_SYNC_BOOTSTRAP, .regions = &name, .region_count = 1};
     struct gs_job *job = NULL;
     for (uint32_t i = 0; i < core->jobs->count; i++) {
         if (core->jobs->jobs[i]->mode == GS_SYNC_BOOTSTRAP && is_active(core->jobs->jobs[i])) {
-            return 0;
+            return;
         }
     }
-    int error = start_job(core, &request, false, &job, NULL);
-    return error == GS_ENOMEM ? error : 0; /* without a job it is as good, but nobody sees it */
+    (void)start_job(core, &request, false, &job, NULL); /* the bootstrap also works without a job, but unseen */
 }
 
 /* A job of its own, since it may take long, and the region is of use meanwhile. */
-static int begin_history(struct gs_core *core) {
+static void begin_history(struct gs_core *core) {
     char region[GS_REGION_NAME_MAX + 1];
     struct gs_job *job = NULL;
     if (core->jobs->history_of[0] == '\0') {
-        return 0;
+        return;
     }
     memcpy(region, core->jobs->history_of, sizeof region);
     core->jobs->history_of[0] = '\0';
     const struct gs_slice name = gs_slice_make(region, strlen(region));
     struct gs_sync_request request = {.mode = GS_SYNC_HISTORY, .regions = &name, .region_count = 1};
-    int error = start_job(core, &request, false, &job, NULL);
-    return error == GS_ENOMEM ? error : 0;
+    start_job(core, &request, false, &job, NULL);
 }
 
 void gs_jobs_records(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_snapshot *answer) {
@@ -417,12 +400,13 @@ static int cancel(struct gs_core *core, struct gs_job *job, struct gs_update *up
     core->jobs->active--;
     settle(core, job);
     job->status = GS_SYNC_CANCELLED;
-    return close_job(core, job);
+    close_job(core, job);
+    return 0;
 }
 
 /* Copies the documents of `count` jobs into the result, the last job first. */
-static int report_jobs(const struct gs_core *core, struct gs_job *const *jobs, uint32_t count,
-                       struct gs_command *command) {
+static void report_jobs(const struct gs_core *core, struct gs_job *const *jobs, uint32_t count,
+                        struct gs_command *command) {
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_sync_result *result = &command->result.sync;
     struct gs_buffer document = {0};
@@ -433,20 +417,19 @@ static int report_jobs(const struct gs_core *core, struct gs_job *const *jobs, u
         gs_job_write(core, jobs[count - 1 - i], &document);
         result->documents[i] = gs_report_slice(&report, gs_slice_make(document.bytes, document.length));
     }
-    int error = document.failed != 0 ? document.failed : report.error;
     gs_buffer_close(&document);
-    return error;
 }
 
-int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_SYNC);
     const struct gs_sync_request *request = &command->request.sync;
     struct gs_sync_result *result = &command->result.sync;
     struct gs_job *job = NULL;
     int error = 0;
     if (request->ask == GS_SYNC_LIST) {
-        command->error = report_jobs(core, core->jobs->jobs, core->jobs->count, command);
-        return gs_update_answer(update, command);
+        report_jobs(core, core->jobs->jobs, core->jobs->count, command);
+        gs_update_answer(update, command);
+        return;
     }
     if (request->ask == GS_SYNC_START) {
         error = start_job(core, request, false, &job, &result->bad_region);
@@ -457,11 +440,10 @@ int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_
     if (error == 0) {
         memcpy(result->id, job->id, sizeof result->id);
         result->over = !is_active(job);
-        error = report_jobs(core, &job, 1, command);
+        report_jobs(core, &job, 1, command);
     }
     command->error = error;
-    error = gs_update_answer(update, command);
-    return command->error == GS_ENOMEM ? GS_ENOMEM : error;
+    gs_update_answer(update, command);
 }
 
 /* True while the job waits for what is known of its region's log. */
@@ -508,7 +490,10 @@ static int run_job(struct gs_core *core, struct gs_job *job, struct gs_update *u
         }
         busy = busy || job->peers[i].status == GS_SYNC_RUNNING;
     }
-    return busy ? 0 : finish_job(core, job);
+    if (!busy) {
+        finish_job(core, job);
+    }
+    return 0;
 }
 
 /* Asks all regions that are linked, now and then, unasked. */
@@ -570,7 +555,10 @@ int gs_jobs_step(struct gs_core *core, struct gs_update *update) {
         }
     }
     forget_quiet(core);
-    return error != 0 ? error : begin_history(core);
+    if (error == 0) {
+        begin_history(core);
+    }
+    return error;
 }
 
 uint64_t gs_jobs_deadline(const struct gs_core *core) {

@@ -108,8 +108,8 @@ struct gs_job {
 
 void gs_jobs_close(struct gs_core *core);
 /* A note of a job, at start. */
-int gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes);
-int gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_jobs_note(struct gs_core *core, const char *name, struct gs_slice bytes);
+void gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Goes on with what is under way: after every step. */
 int gs_jobs_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_jobs_deadline(const struct gs_core *core);
@@ -117,19 +117,19 @@ uint64_t gs_jobs_deadline(const struct gs_core *core);
 /* The log was looked through: what was damaged, and what still is; or it could not be (`refused`). */
 void gs_jobs_scanned(struct gs_core *core, uint32_t healed, uint32_t left, bool refused);
 
-/* A bootstrap begins, with this region. 0 or GS_ENOMEM. */
-int gs_jobs_begin_bootstrap(struct gs_core *core, const char *region);
+/* A bootstrap begins, with this region. */
+void gs_jobs_begin_bootstrap(struct gs_core *core, const char *region);
 /* Records that a peer has sent on a question. */
 void gs_jobs_records(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_snapshot *answer);
 /* What a restart would go on with has changed. */
-int gs_jobs_remember(struct gs_core *core, const struct gs_job *job);
+void gs_jobs_remember(struct gs_core *core, const struct gs_job *job);
 /* job_peer.c: one peer of a job that is running goes on. */
 int gs_job_peer_step(struct gs_core *core, struct gs_job *job, struct gs_sync_peer *peer, struct gs_update *update);
 /* job_json.c */
 void gs_job_write(const struct gs_core *core, const struct gs_job *job, struct gs_buffer *out);
 /* job_restore.c: from a note: a line with the start's milliseconds, then what gs_job_write made. NULL in `ret_job`: it
- * is not one. GS_ENOMEM. */
-int gs_job_restore(struct gs_slice json, struct gs_job **ret_job);
+ * is not one. */
+void gs_job_restore(struct gs_slice json, struct gs_job **ret_job);
 void gs_job_free(struct gs_job *job);
 extern const char *const gs_sync_mode_names[GS_SYNC_MODES];
 extern const char *const gs_sync_status_names[5];

@@ -2,13 +2,13 @@
  * layer from 2 upward can call them. The headers of the modules declare them. */
 #include "node/base/assertion.h"
 #include "node/core/cold/redo.h"
-#include "node/core/forks/merge.h"
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/lag.h"
 #include "node/core/log/private.h"
 #include "node/core/log/truncate.h"
+#include "node/core/merge/merge.h"
 #include "node/core/replica.h"
 
 #include <string.h>

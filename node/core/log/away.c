@@ -26,7 +26,7 @@ void gs_away_end(struct gs_core *core) {
     core->mode.store_away = false;
 }
 
-int gs_away_answer(struct gs_command *command, struct gs_update *update) {
+void gs_away_answer(struct gs_command *command, struct gs_update *update) {
     command->error = gs_command_abandon_error(command, GS_ESTORE);
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }

@@ -14,10 +14,10 @@
 
 #include <string.h>
 
-int gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position, gs_hlc clock) {
+void gs_base_restore(struct gs_core *core, const struct gs_vector *heads, uint64_t position, gs_hlc clock) {
     core->base->position = position;
     core->base->restored_clock = clock;
-    return gs_vector_copy(&core->base->vector, heads);
+    gs_vector_copy(&core->base->vector, heads);
 }
 
 gs_hlc gs_base_restored_clock(const struct gs_core *core) {
@@ -29,22 +29,18 @@ bool gs_base_matters(const struct gs_core *core) {
            (core->config.retention != NULL && gs_retention_is_bounded(core->config.retention));
 }
 
-int gs_base_write_attestation(const struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
+void gs_base_write_attestation(const struct gs_core *core, const struct gs_digest_tree *tree, struct gs_buffer *out) {
     struct gs_attestation attestation;
     if (tree == NULL) {
         gs_write_nil(out);
-        return out->failed;
+        return;
     }
-    int error = gs_digest_attest(core, tree, &core->origins.applied, &attestation);
-    if (error != 0) {
-        return error;
-    }
+    gs_digest_attest(core, tree, &core->origins.applied, &attestation);
     gs_write_array(out, 4);
     gs_write_bin(out, attestation.key.bytes, GS_PUBLIC_KEY_SIZE);
     gs_write_bin(out, attestation.root.bytes, GS_HASH_SIZE);
     gs_write_uint(out, attestation.count);
     gs_write_bin(out, attestation.signature, GS_SIGNATURE_SIZE);
-    return out->failed;
 }
 
 int gs_base_read_attestation(struct gs_core *core, struct gs_reader *reader) {

@@ -70,7 +70,7 @@ static void write_origin(const struct gs_core *core, const struct gs_origin_stat
 }
 
 /* The journals of `keep` have been written. */
-static int write_core(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
+static void write_core(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
     struct gs_buffer *out = &keep->core;
     gs_manifest_write_scope(gs_core_scope(core), out);
     gs_write_array(out, 6);
@@ -83,22 +83,17 @@ static int write_core(struct gs_core *core, const struct gs_digest_tree *atteste
             write_origin(core, core->origins.list[i], out);
         }
     }
-    int error = gs_base_write_attestation(core, attested, out);
+    gs_base_write_attestation(core, attested, out);
     gs_closing_write(core, out);
-    int failed = error != 0 ? error : out->failed;
-    for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
-        failed = failed != 0 ? failed : keep->journals[i].entries.failed;
-    }
-    return failed;
 }
 
-int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
+void gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep) {
     gs_idempotency_write_journal(core, core->keep->idempotency, 0, &keep->journals[GS_KEEP_IDEMPOTENCY]);
     gs_ledger_write_journal(core, core->keep->ledger, &keep->journals[GS_KEEP_LEDGER]);
     core->keep->idempotency = keep->journals[GS_KEEP_IDEMPOTENCY].last;
     core->keep->ledger = keep->journals[GS_KEEP_LEDGER].last;
     gs_idempotency_note_checkpoint(core);
-    return write_core(core, attested, keep);
+    write_core(core, attested, keep);
 }
 
 static void read_ends(struct gs_reader *reader, struct gs_origin_state *state) {
@@ -143,9 +138,7 @@ static int read_origin(struct gs_core *core, struct gs_reader *reader) {
     memcpy(state->anchor_signature, state->tail_signature, GS_SIGNATURE_SIZE);
     int error = gs_heads_read(reader, &state->witnessed);
     if (error == 0) {
-        error = gs_witness_read(reader, parts > ORIGIN_PARTS, &state->witness);
-    }
-    if (error == 0) {
+        gs_witness_read(reader, parts > ORIGIN_PARTS, &state->witness);
         read_ends(reader, state);
     }
     if (parts > ORIGIN_PARTS) {
@@ -195,10 +188,11 @@ int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, st
     if (error == 0) {
         error = gs_witness_resolve(core);
     }
-    if (error == 0) { /* which batch changed what is not remembered */
-        error = gs_digest_note_heads_restored(core);
+    if (error == 0) {
+        /* which batch changed what is not remembered */
+        gs_digest_note_heads_restored(core);
+        gs_idempotency_note_restored(core);
     }
-    error = error != 0 ? error : gs_idempotency_note_restored(core);
     error = error != 0 ? error : gs_rewinding_restore_checkpoint(core, low, position, bytes);
     core->log.position = low;
     core->keep->checkpoint_position = position;
@@ -252,7 +246,7 @@ static int read_entries(struct gs_core *core, enum gs_keep_journal journal, uint
         core->keep->ledger = last;
     }
     error = error != 0 ? error : gs_reader_finish(&reader);
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? 0 : GS_ECORRUPT;
 }
 
 int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
@@ -292,9 +286,9 @@ static int begin_cold(struct gs_core *core, const struct gs_keep_state *states, 
     int error = gs_cells_add_cold(core, states, count, cells);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         note_kept(core, cells[i], &states[i]);
-        error = gs_cold_restore(core, cells[i], &states[i]);
-        error = error != 0 ? error : gs_spend_restored(core, cells[i]);
-        error = error != 0 ? error : gs_stored_values_restore(core, cells[i], states[i].marks.indexed);
+        gs_cold_restore(core, cells[i], &states[i]);
+        gs_spend_restored(core, cells[i]);
+        gs_stored_values_restore(core, cells[i], states[i].marks.indexed);
     }
     gs_digest_note_states_restored(core);
     return error == GS_EINVAL ? GS_ECORRUPT : error;
@@ -308,7 +302,7 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     }
     int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+        return GS_ECORRUPT;
     }
     gs_aggregate_free(cell->aggregate);
     cell->aggregate = aggregate;
@@ -317,12 +311,18 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     cell->warm->kept_version = state->version;
     cell->warm->kept_bytes = (uint32_t)state->state.length;
     const bool has_expired = state->marks.has_expired || gs_expiry_list_find(core, cell, true) == 0;
-    error = gs_cell_changed(core, cell) != 0 ? GS_ENOMEM : has_expired ? gs_expiry_hide_rights(core, cell) : 0;
+    error = gs_cell_changed(core, cell) != 0 ? GS_ENOMEM : 0;
+    if (error == 0 && has_expired) {
+        gs_expiry_hide_rights(core, cell);
+    }
     if (!state->marks.known && !gs_cold_is_off(core)) {
         gs_keep_touch(core, cell); /* so that the next start need not read it */
     }
     gs_digest_note_states_restored(core);
-    return error != 0 ? error : gs_spend_restored(core, cell);
+    if (error == 0) {
+        gs_spend_restored(core, cell);
+    }
+    return error;
 }
 
 /* The manifest of an inherited checkpoint counts the row, but those of this core's checkpoints do not. */
@@ -389,10 +389,10 @@ int gs_checkpoint_verify(struct gs_core *core) {
     return error != 0 ? error : gs_base_check_root(core);
 }
 
-int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,
-                                 struct gs_keep *keep) {
+void gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,
+                                  struct gs_keep *keep) {
     GS_ASSERT(keys_max > 0);
     gs_idempotency_write_journal(core, 0, keys_max, &keep->journals[GS_KEEP_IDEMPOTENCY]);
     gs_ledger_write_journal(core, 0, &keep->journals[GS_KEEP_LEDGER]);
-    return write_core(core, attested, keep);
+    write_core(core, attested, keep);
 }

@@ -9,8 +9,8 @@ struct gs_core;
 struct gs_digest_tree;
 
 /* These write and read a checkpoint. Unless `attested` is NULL, the checkpoint includes the signed root hash of that
- * Merkle tree. Reading can fail with GS_ECORRUPT, GS_EUNTRUSTED, GS_EVERSION or GS_ENOMEM. */
-int gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep);
+ * Merkle tree. Reading can fail with GS_ECORRUPT, GS_EUNTRUSTED or GS_EVERSION. */
+void gs_checkpoint_write(struct gs_core *core, const struct gs_digest_tree *attested, struct gs_keep *keep);
 int gs_checkpoint_read(struct gs_core *core, uint64_t low, uint64_t position, struct gs_slice bytes);
 int gs_checkpoint_read_journal(struct gs_core *core, enum gs_keep_journal journal, uint64_t first, uint64_t last,
                                struct gs_slice entries);
@@ -43,7 +43,7 @@ int gs_checkpoint_verify(struct gs_core *core);
 
 /* Encodes a checkpoint like gs_checkpoint_write, but for a snapshot that is sent to a peer. It includes the whole
  * conflict ledger and the newest `keys_max` idempotency keys, and does not affect the next local checkpoint. */
-int gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,
-                                 struct gs_keep *keep);
+void gs_checkpoint_write_snapshot(struct gs_core *core, const struct gs_digest_tree *attested, uint32_t keys_max,
+                                  struct gs_keep *keep);
 
 #endif

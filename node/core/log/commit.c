@@ -7,12 +7,12 @@
 #include "node/core/home/home.h"
 #include "node/core/identity/instances.h"
 #include "node/core/index/indexes.h"
+#include "node/core/log/beat.h"
 #include "node/core/log/congestion.h"
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
-#include "node/core/log/sharing.h"
 #include "node/core/peers/credit.h"
-#include "node/core/peers/sync.h"
+#include "node/core/peers/push.h"
 #include "node/core/receive/held.h"
 #include "node/core/receive/vouch.h"
 #include "node/core/replica.h"
@@ -24,16 +24,15 @@
 #include <string.h>
 
 int gs_group_seal(struct gs_core *core, struct gs_update *update) {
-    if (core->log.in_flight || gs_group_is_empty(core) || gs_sharing_delays(core)) {
+    if (core->log.in_flight || gs_group_is_empty(core) || gs_beat_delays_commit(core)) {
         return 0;
     }
+    gs_beat_note_commit(core);
     struct gs_group *group = &core->log.open;
     gs_vouch_seal(core);
     int error = core->log.writer.count > 0 ? gs_group_seal_own(core, group) : 0;
     if (error == 0) {
-        error = gs_vector_copy(&group->heads, &core->origins.applied);
-    }
-    if (error == 0) {
+        gs_vector_copy(&group->heads, &core->origins.applied);
         error = gs_digest_sealed(core);
     }
     if (error != 0) {
@@ -55,21 +54,17 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     for (uint32_t i = 0; i < core->log.flight.touched_count; i++) {
         gs_keep_note_far(core, core->log.flight.touched[i]);
     }
-    return commit->records.failed;
+    return 0;
 }
 
 /* Makes the commit's changes visible. Request threads drop their old views, and request new ones on demand. */
-static int publish(const struct gs_group *group, struct gs_update *update) {
+static void publish(const struct gs_group *group, struct gs_update *update) {
     for (uint32_t i = 0; i < group->touched_count; i++) {
         struct gs_cell *cell = group->touched[i];
         bool current = cell->last_group == group->number && cell->warm != NULL && cell->warm->view != NULL;
         struct gs_view *view = current ? gs_view_retain(cell->warm->view) : NULL;
-        if (gs_update_publish(update, view, cell->entry.key) != 0) {
-            gs_view_release(view);
-            return GS_ENOMEM;
-        }
+        gs_update_publish(update, view, cell->entry.key);
     }
-    return 0;
 }
 
 /* True if the commit changed an aggregate of the type: it may have released a batch, or decided about a fork. */
@@ -95,7 +90,9 @@ static int note_own_decisions(struct gs_core *core, const struct gs_group *group
         error = gs_record_read(&reader, &record);
         error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
         error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
-        error = error != 0 ? error : gs_decisions_note(core, &head, events);
+        if (error == 0) {
+            gs_decisions_note(core, &head, events);
+        }
         gs_arena_close(&arena);
     }
     return error;
@@ -111,6 +108,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         return 0;
     }
     gs_congestion_note_commit(core);
+    core->log.beat.stored_mono_ms = core->mono_ms;
     struct gs_group group = core->log.flight;
     core->log.flight = (struct gs_group){0};
     core->log.in_flight = false;
@@ -119,15 +117,14 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         gs_waits_wake(core);
     }
     core->stats.commits++;
-    int failed = gs_vector_copy(&core->log.stored, &group.heads);
+    gs_vector_copy(&core->log.stored, &group.heads);
+    int failed = 0;
     gs_quarantine_note_commit(core, core->stats.held > 0 && touches(&group, GS_QUARANTINE_TYPE));
-    if (failed == 0 && group.own_count > 0 && touches(&group, GS_FORK_TYPE)) {
+    if (group.own_count > 0 && touches(&group, GS_FORK_TYPE)) {
         failed = note_own_decisions(core, &group);
     }
     if (failed == 0) {
-        failed = publish(&group, update);
-    }
-    if (failed == 0) {
+        publish(&group, update);
         failed = gs_digest_stored(core, update);
     }
     for (struct gs_command *it = gs_waits_first(core, GS_LINE_COMMIT), *next = NULL; it != NULL; it = next) {
@@ -135,22 +132,19 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         if (it->wait.commit == commit) {
             gs_waits_remove(core, it);
             it->error = failed != 0 ? failed : it->error; /* the write is stored, but the core is about to reload */
-            int lost = gs_elsewhere_respond(core, it, update);
-            failed = failed != 0 ? failed : lost;
+            gs_elsewhere_respond(core, it, update);
         }
     }
     if (failed == 0 && group.own_count > 0) {
-        failed = gs_sync_push(core, &group, update);
+        failed = gs_push_add(core, &group, update);
     }
     if (failed == 0) {
-        failed = gs_elsewhere_confirm(core, update);
+        gs_elsewhere_confirm(core, update);
     }
     gs_group_close(&group);
     if (failed == 0) {
-        failed = gs_instances_stored(core, update);
-    }
-    if (failed == 0) {
-        failed = gs_credit_pay(core, update);
+        gs_instances_stored(core, update);
+        gs_credit_pay(core, update);
     }
     if (failed == 0 && core->stats.forks > 0) {
         failed = gs_forks_read(core, update);

@@ -10,7 +10,7 @@ struct gs_core;
 bool gs_foreign_rows_exist(const struct gs_core *core, struct gs_shard *ret_own);
 
 /* True if the stored checkpoint does not cover foreign rows, all origins from before the split are closed, and every
- * member has applied them. It is also false while a later origin is being closed, and when out of memory. */
+ * member has applied them. It is also false while a later origin is being closed. */
 bool gs_foreign_rows_may_be_deleted(const struct gs_core *core);
 
 #endif

@@ -6,27 +6,24 @@
 #include "node/core/exchange/update.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/internal_types.h"
 
 #include <stdlib.h>
 
-int gs_group_touch(struct gs_core *core, struct gs_cell *cell) {
+void gs_group_touch(struct gs_core *core, struct gs_cell *cell) {
     if (cell->last_group == core->log.open.number) {
-        return 0;
+        return;
     }
     struct gs_group *group = &core->log.open;
-    if (gs_array_reserve((void **)&group->touched, &group->touched_capacity, group->touched_count,
-                         sizeof *group->touched) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&group->touched, &group->touched_capacity, group->touched_count, sizeof *group->touched);
     group->touched[group->touched_count++] = cell;
+    group->is_urgent = group->is_urgent || gs_name_is_reserved(gs_cell_type(cell));
     cell->last_group = group->number;
-    return 0;
 }
 
-int gs_group_add_remote(struct gs_core *core, struct gs_slice record) {
+void gs_group_add_remote(struct gs_core *core, struct gs_slice record) {
     gs_buffer_append(&core->log.open.records, record.bytes, record.length);
     core->log.open.record_count++;
-    return core->log.open.records.failed;
 }
 
 bool gs_group_is_empty(const struct gs_core *core) {
@@ -46,5 +43,6 @@ void gs_groups_close(struct gs_core *core) {
     gs_group_close(&core->log.open);
     gs_group_close(&core->log.flight);
     gs_batch_writer_close(&core->log.writer);
+    gs_buffer_close(&core->log.unpushed.records);
     gs_vector_close(&core->log.stored);
 }

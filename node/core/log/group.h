@@ -27,6 +27,9 @@ struct gs_group {
     /* The versions and vector clocks that the changed aggregates had before this commit (priors.h). The buffer's
      * `failed` is set if some are missing. */
     struct gs_buffer priors;
+    uint64_t last_write_mono_ms; /* when the last independent write joined (beat.h), or 0 */
+    bool is_awaited;             /* another command waits for the commit */
+    bool is_urgent;              /* other regions can wait for one of its events, such as a transfer or a schema */
     /* The fields below are set when the group is sealed, that is, closed to new records and passed to the store. */
     struct gs_vector heads;       /* the version vector of the log once this commit is stored */
     struct gs_buffer own_records; /* a copy of this node's batches in `records`; nearly always one */
@@ -46,6 +49,22 @@ struct gs_congestion {
     uint64_t resume_mono_ms;            /* when a pause ends, or 0 */
 };
 
+/* The state of the module beat.h. */
+struct gs_beat {
+    bool is_allowed, must_ask_peers;
+    uint32_t credit; /* how many more delays that gain no write begin a pause */
+    uint64_t stored_mono_ms, paused_until_mono_ms;
+};
+
+/* This node's stored batches that wait for the next push (node/core/peers/push.h). */
+struct gs_unpushed {
+    struct gs_buffer records;
+    uint32_t count;
+    uint64_t first_seq;
+    struct gs_head last;
+    uint64_t pushed_mono_ms; /* when the previous push left */
+};
+
 /* The state of group commit. `open` collects the records of the next commit, while `flight` is being stored. */
 struct gs_groups {
     struct gs_batch_writer writer; /* collects this node's events that are not signed yet */
@@ -53,21 +72,21 @@ struct gs_groups {
     struct gs_group flight;
     bool in_flight;
     bool records_priors;
-    bool may_share;          /* see gs_sharing_allow */
     uint64_t sealed_mono_ms; /* when the last commit was passed to the store */
     size_t sealed_bytes;     /* the size of its records */
     uint64_t stored_group;   /* the number of the newest stored commit */
     struct gs_vector stored; /* the version vector of the events that the store has committed */
     uint64_t position;       /* the log position of the last record that was passed to the store or recovered from it */
     struct gs_congestion congestion;
+    struct gs_beat beat;
+    struct gs_unpushed unpushed;
 };
 
 /* Responds to the command once all commits up to number `group` are stored. A write with a Stored-In header then also
- * waits for other regions. The command fails instead if it would have to wait while the store is unavailable, or if
- * memory runs out. */
-int gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update);
-int gs_group_touch(struct gs_core *core, struct gs_cell *cell);
-int gs_group_add_remote(struct gs_core *core, struct gs_slice record);
+ * waits for other regions. The command fails instead if it would have to wait while the store is unavailable. */
+void gs_group_answer(struct gs_core *core, struct gs_command *command, uint64_t group, struct gs_update *update);
+void gs_group_touch(struct gs_core *core, struct gs_cell *cell);
+void gs_group_add_remote(struct gs_core *core, struct gs_slice record);
 /* Signs this node's pending events as its next batch, and adds the batch to the commit `group`. There must be at least
  * one pending event. */
 int gs_group_seal_own(struct gs_core *core, struct gs_group *group);
@@ -79,7 +98,7 @@ int gs_group_add_signed(struct gs_core *core, const struct gs_batch_head *head, 
 int gs_group_keep_order(struct gs_core *core, const struct gs_event *events, uint32_t count);
 bool gs_group_is_empty(const struct gs_core *core);
 /* Adds the pending records to `update` as one commit for the store. Does nothing if there is nothing to store, while
- * another commit is being stored, or while the records wait for others (sharing.h). */
+ * another commit is being stored, or while the records wait for others (beat.h). */
 int gs_group_seal(struct gs_core *core, struct gs_update *update);
 int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_update *update);
 /* Fails all waiting commands with `error`, whether they wait for a commit or for anything else in the core. */

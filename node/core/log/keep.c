@@ -147,8 +147,7 @@ static void note_undo(struct gs_core *core, struct gs_cell *cell) {
     undo->cells[undo->count++] = cell;
 }
 
-/* Returns false when out of memory. */
-static bool name_state(struct gs_keep *keep, const struct gs_cell *cell, uint64_t position,
+static void name_state(struct gs_keep *keep, const struct gs_cell *cell, uint64_t position,
                        struct gs_keep_state *state) {
     *state = (struct gs_keep_state){
         .type = gs_slice_make(gs_arena_copy(&keep->arena, gs_cell_type(cell).bytes, gs_cell_type(cell).length),
@@ -159,14 +158,11 @@ static bool name_state(struct gs_keep *keep, const struct gs_cell *cell, uint64_
         .position = position,
         .updated = cell->updated,
     };
-    return state->type.bytes != NULL && state->id.bytes != NULL;
 }
 
 static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell *cell, size_t *bytes) {
     struct gs_keep_state *state = &keep->states[keep->count];
-    if (!name_state(keep, cell, core->log.position, state)) {
-        return GS_ENOMEM;
-    }
+    name_state(keep, cell, core->log.position, state);
     keep->count++;
     state->keeps_previous = cell->kept_position > 0 && cell->kept_position <= core->keep->pinned_position &&
                             core->keep->pinned_position < state->position;
@@ -175,10 +171,10 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     (void)gs_buffer_reserve(&state->state, cell->warm->kept_bytes + cell->warm->kept_bytes / 16);
     state->state.length = 0;
     int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
-    error = error != 0 ? error : gs_aggregate_encode_parts(cell->aggregate, &state->state);
     if (error != 0) {
         return error;
     }
+    gs_aggregate_encode_parts(cell->aggregate, &state->state);
     *bytes += state->state.length;
     if (cell->kept_position > 0) {
         core->keep->sum_change -=
@@ -201,7 +197,9 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
         core->keep->next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
     }
     error = gs_cold_mark(core, cell, &state->marks);
-    error = error != 0 ? error : gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
+    if (error == 0) {
+        gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
+    }
     struct gs_slice type;
     if (gs_home_names(gs_cell_type(cell), &type) && gs_loan_lender(core, type, gs_cell_id(cell)) != NULL) {
         state->marks.known = false; /* only the state of a home record shows its loan, so a start must read it */
@@ -304,16 +302,18 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
 static int add_renewed_marks(struct gs_core *core, struct gs_keep *keep) {
     const uint32_t count = core->keep->renewed_count < GS_KEEP_STATES ? core->keep->renewed_count : GS_KEEP_STATES;
     keep->renewed = count > 0 ? gs_arena_alloc(&keep->arena, count * sizeof *keep->renewed) : NULL;
-    int error = count > 0 && keep->renewed == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         struct gs_cell *cell = core->keep->renewed[--core->keep->renewed_count];
         struct gs_keep_state *state = &keep->renewed[keep->renewed_count];
         if (cell->behind || !cell->listed) {
             continue;
         }
-        error =
-            name_state(keep, cell, cell->kept_position, state) ? gs_cold_mark(core, cell, &state->marks) : GS_ENOMEM;
-        error = error != 0 ? error : gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
+        name_state(keep, cell, cell->kept_position, state);
+        error = gs_cold_mark(core, cell, &state->marks);
+        if (error == 0) {
+            gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
+        }
         memcpy(state->hash, cell->kept_hash, sizeof state->hash);
         keep->renewed_count += state->marks.indexed.length > 0 ? 1 : 0;
     }
@@ -366,10 +366,12 @@ uint64_t gs_keep_deadline(const struct gs_core *core) {
 
 /* A checkpoint that failed may be in the store nonetheless. Until its cells, which `undo` puts first in the queue, are
  * stored again, the core cannot tell which rows the store has. */
-static int add_manifest(const struct gs_core *core, struct gs_keep *keep) {
+static void add_manifest(const struct gs_core *core, struct gs_keep *keep) {
     const struct gs_cell *oldest = core->keep->behind_oldest;
     const bool is_uncertain = oldest != NULL && oldest->warm->behind_changes == 0;
-    return is_uncertain ? 0 : gs_manifest_prepend(keep, core->keep->restored.found_sum + core->keep->sum_change);
+    if (!is_uncertain) {
+        gs_manifest_prepend(keep, core->keep->restored.found_sum + core->keep->sum_change);
+    }
 }
 
 int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
@@ -382,14 +384,11 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     struct gs_keep *keep = calloc(1, sizeof *keep);
-    if (keep == NULL) {
-        return GS_ENOMEM;
-    }
     core->keep->undo = (struct gs_keep_undo){.idempotency = core->keep->idempotency, .ledger = core->keep->ledger};
     uint32_t most = states_at_once(core);
     uint64_t speed = 1;
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
-    int error = keep->states == NULL ? GS_ENOMEM : add_states(core, keep, most, &speed);
+    int error = add_states(core, keep, most, &speed);
     error = error != 0 ? error : add_renewed_marks(core, keep);
     core->keep->stored_group = core->log.open.number - 1;
     core->keep->changed_bytes = 0;
@@ -399,14 +398,14 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     const struct gs_digest_tree *attested = gs_base_matters(core) ? gs_digest_flushed_tree(core) : NULL;
     error = error == 0 && attested != NULL ? gs_digest_flush(core) : error;
     if (error == 0) {
-        error = gs_checkpoint_write(core, attested, keep);
+        gs_checkpoint_write(core, attested, keep);
+        error = gs_rewinding_add(core, keep, attested != NULL);
     }
-    error = error == 0 ? gs_rewinding_add(core, keep, attested != NULL) : error;
-    error = error == 0 ? add_manifest(core, keep) : error;
     if (error != 0) {
         gs_keep_free(keep);
         return error;
     }
+    add_manifest(core, keep);
     core->keep->under_way = true;
     gs_cold_note_checkpoint_begun(core);
     core->keep->low = gs_base_matters(core) ? keep->low : 0;
@@ -423,9 +422,6 @@ int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep) {
         return GS_ENOTFOUND;
     }
     struct gs_keep *keep = calloc(1, sizeof *keep);
-    if (keep == NULL) {
-        return GS_ENOMEM;
-    }
     keep->position = core->log.position;
     for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         keep->journals[i].first = 1; /* no entries */
@@ -433,7 +429,7 @@ int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep) {
     core->keep->undo = (struct gs_keep_undo){.idempotency = core->keep->idempotency, .ledger = core->keep->ledger};
     keep->states = gs_arena_alloc(&keep->arena, GS_KEEP_STATES * sizeof *keep->states);
     size_t bytes = 0;
-    int error = keep->states == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     while (error == 0 && core->keep->behind_oldest != NULL && keep->count < GS_KEEP_STATES && bytes < RECOVERY_BYTES) {
         error = add_state(core, keep, core->keep->behind_oldest, &bytes);
     }
@@ -473,7 +469,7 @@ static void undo(struct gs_core *core) {
     core->keep->next_mono_ms = core->mono_ms + RETRY_MS;
 }
 
-int gs_keep_done(struct gs_core *core, int error) {
+void gs_keep_done(struct gs_core *core, int error) {
     core->keep->under_way = false;
     gs_rewinding_done(core, error);
     if (error != 0) {
@@ -484,9 +480,9 @@ int gs_keep_done(struct gs_core *core, int error) {
     }
     core->truncation->low = error == 0 && core->keep->low > 0 ? core->keep->low : core->truncation->low;
     gs_foreign_erasures_note_checkpoint(core);
-    int failed = 0;
-    for (uint32_t i = 0; gs_erasures_exist(core) && failed == 0 && i < core->keep->undo.count; i++) {
-        failed = core->keep->undo.cells[i]->erased ? gs_erasure_kept(core, core->keep->undo.cells[i]) : 0;
+    for (uint32_t i = 0; gs_erasures_exist(core) && i < core->keep->undo.count; i++) {
+        if (core->keep->undo.cells[i]->erased) {
+            gs_erasure_kept(core, core->keep->undo.cells[i]);
+        }
     }
-    return failed;
 }

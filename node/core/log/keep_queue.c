@@ -54,21 +54,17 @@ bool gs_keep_has_hash(const struct gs_cell *cell) {
     return memcmp(cell->kept_hash, unknown, sizeof unknown) != 0;
 }
 
-int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell) {
+void gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell) {
     struct gs_keeping *keep = core->keep;
     if (core->config.fetch == NULL || cell->behind) {
-        return 0;
+        return;
     }
     if (cell->aggregate != NULL && !gs_keep_has_hash(cell)) { /* the store could not find the row by its hash */
         gs_keep_touch(core, cell);
-        return 0;
+        return;
     }
-    if (gs_array_reserve((void **)&keep->renewed, &keep->renewed_capacity, keep->renewed_count,
-                         sizeof(struct gs_cell *)) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&keep->renewed, &keep->renewed_capacity, keep->renewed_count, sizeof(struct gs_cell *));
     keep->renewed[keep->renewed_count++] = cell;
-    return 0;
 }
 
 void gs_keep_pin(struct gs_core *core, uint64_t position) {

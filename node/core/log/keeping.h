@@ -42,9 +42,8 @@ void gs_keep_touch_repaired(struct gs_core *core, struct gs_cell *cell);
 void gs_keep_note_logged(struct gs_core *core, size_t bytes);
 /* True if the core knows the hash of the aggregate's stored state. */
 bool gs_keep_has_hash(const struct gs_cell *cell);
-/* Has a later checkpoint store the aggregate's marks again, because an index has added values to them. Returns 0 or
- * GS_ENOMEM. */
-int gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell);
+/* Has a later checkpoint store the aggregate's marks again, because an index has added values to them. */
+void gs_keep_renew_marks(struct gs_core *core, struct gs_cell *cell);
 /* Schedules checkpoints until they include all changes so far. Call after a state was repaired, because replaying the
  * log would not repeat the repair. */
 void gs_keep_flush(struct gs_core *core);
@@ -61,8 +60,8 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update);
 /* For a core that is recovering: returns some of the states whose unsaved changes are oldest, without a checkpoint. The
  * caller stores and frees them, and calls gs_keep_done. Returns 0, GS_ENOTFOUND if there are none, or GS_ENOMEM. */
 int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep);
-/* Handles the store's result for the checkpoint. Returns 0 or GS_ENOMEM. */
-int gs_keep_done(struct gs_core *core, int error);
+/* Handles the store's result for the checkpoint. */
+void gs_keep_done(struct gs_core *core, int error);
 /* Returns the monotonic time at which gs_keep_consider must be called next. */
 uint64_t gs_keep_deadline(const struct gs_core *core);
 void gs_keep_close(struct gs_core *core);

@@ -41,10 +41,9 @@ int gs_ledger_journal_erase(struct gs_buffer *entries, gs_is_erased_fn is_erased
     while (reader.error == 0 && reader.at < reader.end) {
         changed = copy_entry(&reader, is_erased, context, &out) || changed;
     }
-    int error = reader.error != 0 ? GS_ECORRUPT : out.failed;
-    if (error != 0) {
+    if (reader.error != 0) {
         gs_buffer_close(&out);
-        return error;
+        return GS_ECORRUPT;
     }
     gs_buffer_close(entries);
     *entries = out;

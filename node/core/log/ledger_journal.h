@@ -9,7 +9,7 @@
 typedef bool (*gs_is_erased_fn)(void *context, struct gs_slice type, struct gs_slice id);
 
 /* Removes the paths and values of erased aggregates from encoded conflict ledger entries, as gs_ledger_erase does in
- * memory. Returns 0, GS_ECORRUPT or GS_ENOMEM. After an error, `entries` is unchanged. */
+ * memory. Returns 0 or GS_ECORRUPT. After an error, `entries` is unchanged. */
 int gs_ledger_journal_erase(struct gs_buffer *entries, gs_is_erased_fn is_erased, void *context, bool *ret_changed);
 
 #endif

@@ -60,7 +60,7 @@ static bool is_replicated(const struct gs_core *core, const gs_origin *origin, u
 /* The caller has filled `candidate_core`. */
 static int take_candidate(struct gs_core *core, uint64_t low, uint64_t position, bool is_attested) {
     struct gs_rewinding *rewinding = &core->keep->rewinding;
-    int error = rewinding->candidate_core.failed;
+    int error = 0;
     rewinding->candidate = (struct gs_rewind_point){.low = low, .position = position, .is_attested = is_attested};
     rewinding->is_confirmed = false;
     gs_vector_close(&rewinding->unconfirmed);
@@ -184,7 +184,7 @@ int gs_rewinding_add(struct gs_core *core, struct gs_keep *keep, bool is_atteste
     gs_buffer_append(&rewinding->candidate_core, keep->core.bytes, keep->core.length);
     const int error = take_candidate(core, keep->low, keep->position, is_attested);
     gs_rewinding_note_journals(core);
-    return error != 0 ? error : keep->rewind_point.failed;
+    return error;
 }
 
 void gs_rewinding_done(struct gs_core *core, int error) {

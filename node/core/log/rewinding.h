@@ -25,7 +25,7 @@ struct gs_rewinding {
     bool is_isolated;                     /* that has taken seconds */
 };
 
-/* Makes a restored checkpoint the candidate. `bytes` follow its manifest and scope. Returns 0 or GS_ENOMEM. */
+/* Makes a restored checkpoint the candidate. `bytes` follow its manifest and scope. */
 int gs_rewinding_restore_checkpoint(struct gs_core *core, uint64_t low, uint64_t position, struct gs_slice bytes);
 /* Restores the stored rewind point, after the journals. */
 void gs_rewinding_restore_point(struct gs_core *core, struct gs_slice bytes);
@@ -43,7 +43,7 @@ bool gs_rewinding_precedes(const struct gs_core *core, const struct gs_cell *cel
  * stays for each third of the retention period. Old events would otherwise be covered only by the newest state, which
  * follows the rewind point as long as the aggregate changes, and truncation would wait for every such aggregate. */
 bool gs_rewinding_pins(const struct gs_core *core, const struct gs_cell *cell);
-/* Adds a confirmed candidate to a checkpoint that is complete except for its manifest. Returns 0 or GS_ENOMEM. */
+/* Adds a confirmed candidate to a checkpoint that is complete except for its manifest. */
 int gs_rewinding_add(struct gs_core *core, struct gs_keep *keep, bool is_attested);
 /* Handles the store's result for that checkpoint. */
 void gs_rewinding_done(struct gs_core *core, int error);

@@ -13,11 +13,8 @@
 #include <stdlib.h>
 
 /* Collects the batch's dependencies: the heads of other origins that have advanced since this node's last batch. */
-static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, uint32_t *ret_count) {
+static void collect_deps(const struct gs_core *core, struct gs_head **ret_deps, uint32_t *ret_count) {
     struct gs_head *deps = calloc(core->origins.applied.count + 1, sizeof *deps);
-    if (deps == NULL) {
-        return GS_ENOMEM;
-    }
     uint32_t count = 0;
     for (uint32_t i = 0; i < core->origins.applied.count; i++) {
         const struct gs_head *head = &core->origins.applied.heads[i];
@@ -28,7 +25,6 @@ static int collect_deps(const struct gs_core *core, struct gs_head **ret_deps, u
     }
     *ret_deps = deps;
     *ret_count = count;
-    return 0;
 }
 
 /* Adds a batch of this node, whose events are applied, to its group. */
@@ -47,7 +43,7 @@ static int add_own(struct gs_core *core, struct gs_group *group, const struct gs
     gs_ack_note_sealed(core);
     gs_lag_remember(core, group->own_last_seq, bytes.length);
     gs_batch_writer_begin(&core->log.writer, &core->origins.self->origin, group->own_last_seq + 1);
-    return group->own_records.failed != 0 ? group->own_records.failed : group->records.failed;
+    return 0;
 }
 
 int gs_group_add_signed(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record) {
@@ -63,7 +59,7 @@ static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slic
         error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
     }
     if (error == 0) {
-        error = gs_witness_note(core, core->origins.self, &head);
+        gs_witness_note(core, core->origins.self, &head);
     }
     return error != 0 ? error : add_own(core, group, &head, bytes);
 }
@@ -80,14 +76,12 @@ int gs_group_seal_own(struct gs_core *core, struct gs_group *group) {
         input.prev_hash = last->hash;
     }
     struct gs_head *deps = NULL;
-    int error = collect_deps(core, &deps, &input.dep_count);
+    collect_deps(core, &deps, &input.dep_count);
     input.deps = deps;
     gs_hash hash;
     GS_LOCAL_MEMORY(local, 16384);
     struct gs_buffer bytes = {.memory = &local.memory};
-    if (error == 0) {
-        error = gs_batch_seal(&core->log.writer, &input, &bytes, &hash);
-    }
+    int error = gs_batch_seal(&core->log.writer, &input, &bytes, &hash);
     free(deps);
     if (error == 0) {
         error = take_own(core, group, gs_slice_make(bytes.bytes, bytes.length));

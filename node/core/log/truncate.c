@@ -72,17 +72,14 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
         return 0;
     }
     struct request *request = calloc(1, sizeof *request);
-    if (request == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_truncation *truncation = &request->truncation;
     truncation->low = gs_truncate_safe_position(core);
     int error = gs_stable_vector(core, &truncation->stable);
-    error = error != 0 ? error : gs_judging_limit_truncation(core, truncation);
     if (error != 0) {
         gs_truncation_free(truncation);
         return error;
     }
+    gs_judging_limit_truncation(core, truncation);
     meet_peers(core, &truncation->stable);
     gs_judging_retention(core, &request->retention);
     truncation->retention = &request->retention;
@@ -100,7 +97,7 @@ int gs_truncate_consider(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
-int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated) {
+void gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated) {
     core->truncation->under_way = false;
     if (error != 0) {
         core->stats.truncations_failed++;
@@ -108,7 +105,7 @@ int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated 
             core->truncation->backoff_ms > 0 ? 2 * core->truncation->backoff_ms : RETRY_FIRST_MS;
         core->truncation->backoff_ms = doubled_ms < RETRY_MAX_MS ? doubled_ms : RETRY_MAX_MS;
         core->truncation->next_mono_ms = core->mono_ms + core->truncation->backoff_ms;
-        return 0;
+        return;
     }
     core->truncation->backoff_ms = 0;
     /* Half of the store's time, at most: commits get the other half, however slow it is. */
@@ -118,9 +115,9 @@ int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated 
                                                                           : STEP_MS);
     core->stats.truncated += truncated->records;
     if (truncated->position <= core->base->position) {
-        return 0;
+        return;
     }
     core->base->position = truncated->position;
     core->base->clock = truncated->clock;
-    return gs_vector_copy(&core->base->vector, &truncated->heads);
+    gs_vector_copy(&core->base->vector, &truncated->heads);
 }

@@ -7,9 +7,9 @@
 struct gs_core;
 struct gs_update;
 
-/* Adds to `update` a request that the store remove old log records, if one is due. Returns 0 or GS_ENOMEM. */
+/* Adds to `update` a request that the store remove old log records, if one is due. */
 int gs_truncate_consider(struct gs_core *core, struct gs_update *update);
-int gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated);
+void gs_truncate_done(struct gs_core *core, int error, const struct gs_truncated *truncated);
 uint64_t gs_truncate_deadline(const struct gs_core *core);
 
 /* Returns the log position that the last stored and attested checkpoint covers completely. */

@@ -31,8 +31,6 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
     *end = (struct gs_end){.seq = now.seq, .hash = now.hash};
     memcpy(state->tail_signature, head->signature, GS_SIGNATURE_SIZE);
     gs_clocks_observe(core, state);
-    if (gs_closing_vote(core, state, head) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_closing_vote(core, state, head);
     return gs_digest_advanced(core, &now, state == core->origins.self);
 }

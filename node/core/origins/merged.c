@@ -30,14 +30,14 @@ static uint64_t count_intact(struct gs_slice state, const struct gs_merged_run *
     return value.length > 0 ? gs_read_u32(&reader, (uint32_t)run->count) : run->count;
 }
 
-static int parse(struct gs_slice state, const char *field, struct gs_arena *arena,
-                 const struct gs_merged_run **ret_items, uint32_t *ret_count) {
+static void parse(struct gs_slice state, const char *field, struct gs_arena *arena,
+                  const struct gs_merged_run **ret_items, uint32_t *ret_count) {
     const struct gs_slice value = gs_map_get(state, field);
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     const uint32_t count = gs_read_array(&reader, RUN_MEMBERS * GS_MERGED_RUNS_MAX) / RUN_MEMBERS;
     struct gs_merged_run *items = gs_arena_alloc(arena, count * sizeof *items);
-    bool is_valid = items != NULL;
+    bool is_valid = true;
     for (uint32_t i = 0; is_valid && i < count; i++) {
         const struct gs_slice text = gs_read_str(&reader, TEXT_LENGTH);
         items[i].first_seq = gs_read_uint(&reader);
@@ -50,11 +50,10 @@ static int parse(struct gs_slice state, const char *field, struct gs_arena *aren
     }
     *ret_items = items;
     *ret_count = is_valid ? count : 0;
-    return items != NULL ? 0 : GS_ENOMEM;
 }
 
-int gs_merged_read(const struct gs_core *core, const gs_origin *origin, struct gs_arena *arena,
-                   struct gs_merged_runs *ret_runs) {
+void gs_merged_read(const struct gs_core *core, const gs_origin *origin, struct gs_arena *arena,
+                    struct gs_merged_runs *ret_runs) {
     char id[TEXT_LENGTH + 1];
     sodium_bin2hex(id, sizeof id, origin->bytes, GS_ORIGIN_SIZE);
     const struct gs_cell *cell =
@@ -62,47 +61,44 @@ int gs_merged_read(const struct gs_core *core, const gs_origin *origin, struct g
     *ret_runs =
         (struct gs_merged_runs){.origin = *origin, .applied_seq = gs_vector_seq(&core->origins.applied, origin)};
     if (cell == NULL || gs_context_seq(gs_aggregate_context(cell->aggregate), origin) == 0) {
-        return 0;
+        return;
     }
     struct gs_buffer state = {0};
-    int error = gs_aggregate_write_value(cell->aggregate, &state);
+    gs_aggregate_write_value(cell->aggregate, &state);
     const struct gs_slice fields = gs_slice_make(state.bytes, state.length);
-    error = error != 0 ? error : parse(fields, GS_MERGES_FIELD, arena, &ret_runs->items, &ret_runs->count);
-    error = error != 0 ? error : parse(fields, GS_NEEDS_FIELD, arena, &ret_runs->needs, &ret_runs->need_count);
-    ret_runs->keeps_ids = error == 0 && gs_map_get(fields, GS_KEEPS_IDS_FIELD).length > 0;
+    parse(fields, GS_MERGES_FIELD, arena, &ret_runs->items, &ret_runs->count);
+    parse(fields, GS_NEEDS_FIELD, arena, &ret_runs->needs, &ret_runs->need_count);
+    ret_runs->keeps_ids = gs_map_get(fields, GS_KEEPS_IDS_FIELD).length > 0;
     gs_buffer_close(&state);
-    return error;
 }
 
-int gs_merged_find_original(const struct gs_core *core, gs_origin *origin, uint64_t *seq) {
+void gs_merged_find_original(const struct gs_core *core, gs_origin *origin, uint64_t *seq) {
     struct gs_arena arena = {0};
     struct gs_merged_runs runs;
-    const int error = gs_merged_read(core, origin, &arena, &runs);
+    gs_merged_read(core, origin, &arena, &runs);
     gs_merged_runs_to_original(&runs, origin, seq);
     gs_arena_close(&arena);
-    return error;
 }
 
-int gs_merged_follow(struct gs_core *core, const struct gs_cell *cell) {
+void gs_merged_follow(struct gs_core *core, const struct gs_cell *cell) {
     const struct gs_slice id = gs_cell_id(cell);
     gs_origin origin;
     if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) || id.length != TEXT_LENGTH ||
         sodium_hex2bin(origin.bytes, GS_ORIGIN_SIZE, (const char *)id.bytes, id.length, NULL, NULL, NULL) != 0) {
-        return 0;
+        return;
     }
     struct gs_arena arena = {0};
     struct gs_merged_runs runs;
-    int error = gs_merged_read(core, &origin, &arena, &runs);
+    gs_merged_read(core, &origin, &arena, &runs);
     runs.next = core->origins.merges;
-    error = runs.keeps_ids ? gs_merges_copy(&runs, &arena, &core->origins.merges) : error;
-    if (error != 0 || !runs.keeps_ids) {
+    if (!runs.keeps_ids) {
         gs_arena_close(&arena);
-        return error;
+        return;
     }
+    gs_merges_copy(&runs, &arena, &core->origins.merges);
     gs_arena_close(&core->origins.merges_arena);
     core->origins.merges_arena = arena;
     core->origins.merges_version++;
-    return 0;
 }
 
 const struct gs_merged_runs *gs_merged_list(const struct gs_core *core) {

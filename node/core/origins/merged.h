@@ -25,14 +25,14 @@ enum { GS_MERGED_RUNS_MAX = 4096, GS_FIRST_MERGED_SEQ = 2, GS_MARKER_NAME_SIZE =
 
 /* Appends the value of GS_MERGES_FIELD. */
 void gs_merged_write(const struct gs_merged_runs *runs, struct gs_buffer *out);
-/* Reads what `origin` has declared into `arena`. A malformed value declares nothing. Returns 0 or GS_ENOMEM. */
-int gs_merged_read(const struct gs_core *core, const gs_origin *origin, struct gs_arena *arena,
-                   struct gs_merged_runs *ret_runs);
-/* Replaces the event with its original if it is a copy. Returns 0 or GS_ENOMEM. */
-int gs_merged_find_original(const struct gs_core *core, gs_origin *origin, uint64_t *seq);
+/* Reads what `origin` has declared into `arena`. A malformed value declares nothing. */
+void gs_merged_read(const struct gs_core *core, const gs_origin *origin, struct gs_arena *arena,
+                    struct gs_merged_runs *ret_runs);
+/* Replaces the event with its original if it is a copy. */
+void gs_merged_find_original(const struct gs_core *core, gs_origin *origin, uint64_t *seq);
 
-/* Call it for every cell that was changed or loaded. Returns 0 or GS_ENOMEM. */
-int gs_merged_follow(struct gs_core *core, const struct gs_cell *cell);
+/* Call it for every cell that was changed or loaded. */
+void gs_merged_follow(struct gs_core *core, const struct gs_cell *cell);
 /* Returns the list of the merges that keep ids, which is valid until the next event is applied. */
 const struct gs_merged_runs *gs_merged_list(const struct gs_core *core);
 /* Returns a positive number that increases whenever that list changes. */

@@ -78,15 +78,12 @@ bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_s
 
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted) {
-    if (core->origins.count >= GS_VECTOR_MAX ||
-        gs_array_reserve((void **)&core->origins.list, &core->origins.capacity, core->origins.count,
-                         sizeof *core->origins.list) != 0) {
+    if (core->origins.count >= GS_VECTOR_MAX) {
         return NULL;
     }
+    gs_array_reserve((void **)&core->origins.list, &core->origins.capacity, core->origins.count,
+                     sizeof *core->origins.list);
     struct gs_origin_state *state = calloc(1, sizeof *state);
-    if (state == NULL) {
-        return NULL;
-    }
     state->origin = *origin;
     state->incarnation = *incarnation;
     state->key = trusted->key;

@@ -84,8 +84,7 @@ struct gs_origin_state *gs_registry_find(const struct gs_core *core, const gs_or
 /* True if `state` is its region's latest incarnation among those with an applied event. Incarnations without one are
  * ignored, because their first batch may never be applied: it may be quarantined or waiting when their disk is lost. */
 bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_state *state);
-/* Adds an origin to the registry, and returns its entry. Returns NULL when out of memory, or if there are already
- * GS_VECTOR_MAX origins. */
+/* Adds an origin to the registry, and returns its entry. Returns NULL when there are already GS_VECTOR_MAX origins. */
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted);
 /* Finds the origin of a batch, or adds it if a trusted key has signed the batch. Returns 0, GS_EUNTRUSTED (also for

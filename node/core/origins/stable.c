@@ -6,7 +6,7 @@
  * still be met for the first time by a member's batch. */
 #include "node/core/origins/stable.h"
 #include "node/core/closing/closing.h"
-#include "node/core/forks/merge.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
@@ -36,8 +36,9 @@ bool gs_stable_counts(const struct gs_core *core, const struct gs_trust_entry *t
 }
 
 int gs_stable_vector(const struct gs_core *core, struct gs_vector *ret_vector) {
-    int error = gs_vector_copy(ret_vector, &core->log.stored);
-    for (uint32_t i = 0; error == 0 && i < core->origins.count; i++) {
+    gs_vector_copy(ret_vector, &core->log.stored);
+    int error = 0;
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         if (core->origins.list[i]->forked) { /* others may have something else under the same numbers */
             gs_vector_remove(ret_vector, &core->origins.list[i]->origin);
         }
@@ -80,8 +81,8 @@ bool gs_stable_may_write(const struct gs_core *core, const struct gs_origin_stat
 
 int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_vector *ret_vector) {
     const struct gs_head *own = gs_vector_find(&core->log.stored, &origin->origin);
-    int error = gs_vector_copy(ret_vector, &origin->witnessed);
-    return error == 0 && own != NULL ? gs_vector_set(ret_vector, own) : error;
+    gs_vector_copy(ret_vector, &origin->witnessed);
+    return own != NULL ? gs_vector_set(ret_vector, own) : 0;
 }
 
 int gs_stable_shown_by(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector) {

@@ -23,13 +23,13 @@ bool gs_stable_is_heard(const struct gs_core *core, const struct gs_trust_entry 
  * ended) origin whose events are all stored here, and if the trust file admits no more of its events. */
 bool gs_stable_may_write(const struct gs_core *core, const struct gs_origin_state *origin);
 /* Computes the events that an origin has provably applied: its own stored events, and the dependencies of its last
- * batch. The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
+ * batch. The caller closes `ret_vector`. */
 int gs_stable_shown(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_vector *ret_vector);
 /* The same for the latest incarnation of a key. The vector stays empty if the key has no event. */
 int gs_stable_shown_by(const struct gs_core *core, const gs_public_key *key, struct gs_vector *ret_vector);
 /* Computes the version vector of the events that every origin which may still write has applied. Each incarnation of a
  * region must have applied them itself. `*ret_known` is false while no event has arrived from some member, which may
- * nevertheless be writing. The caller closes `ret_vector`. Returns 0 or GS_ENOMEM. */
+ * nevertheless be writing. The caller closes `ret_vector`. */
 int gs_stable_everywhere(const struct gs_core *core, struct gs_vector *ret_vector, bool *ret_known);
 /* True if the vector `stable` has all events of an aggregate's causal context. */
 bool gs_stable_includes(const struct gs_vector *stable, const struct gs_context *context);

@@ -36,7 +36,7 @@ static uint32_t condense(struct gs_witness_step *steps, uint32_t first, uint32_t
 /* When all is full, of the older half only what had been applied at its end stays: then every clock since is still
  * known in full, of origins that are quiet, too. Of more than the half where that frees little: origins are at most
  * GS_VECTOR_MAX. */
-static int make_room(struct gs_witness *witness) {
+static void make_room(struct gs_witness *witness) {
     if (witness->count == WITNESS_MAX) {
         uint32_t end = WITNESS_MAX / 2;
         uint32_t first = condense(witness->steps, 0, end);
@@ -48,12 +48,12 @@ static int make_room(struct gs_witness *witness) {
         witness->count -= first;
         memmove(witness->steps, witness->steps + first, witness->count * sizeof *witness->steps);
     }
-    return gs_array_reserve((void **)&witness->steps, &witness->capacity, witness->count, sizeof *witness->steps);
+    gs_array_reserve((void **)&witness->steps, &witness->capacity, witness->count, sizeof *witness->steps);
 }
 
 static_assert(WITNESS_MAX / 4 * 3 > GS_VECTOR_MAX, "there is always room to be made");
 
-int gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head) {
+void gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head) {
     struct gs_witness *witness = &origin->witness;
     for (uint32_t i = 0; i < head->dep_count; i++) {
         struct gs_head dep;
@@ -62,13 +62,10 @@ int gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, 
         if (of == NULL) {
             continue;
         }
-        if (make_room(witness) != 0) {
-            return GS_ENOMEM;
-        }
+        make_room(witness);
         witness->steps[witness->count++] =
             (struct gs_witness_step){.first_seq = head->first_seq, .of = of, .seq = dep.seq};
     }
-    return 0;
 }
 
 bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq, const gs_origin *of,
@@ -119,14 +116,11 @@ void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out) {
     }
 }
 
-int gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_witness *witness) {
+void gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_witness *witness) {
     struct bases bases = {0};
     witness->known_from = gs_read_uint(reader);
     for (uint32_t left = gs_read_array(reader, 3 * WITNESS_MAX); left >= 3 && reader->error == 0; left -= 3) {
-        if (gs_array_reserve((void **)&witness->steps, &witness->capacity, witness->count, sizeof *witness->steps) !=
-            0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&witness->steps, &witness->capacity, witness->count, sizeof *witness->steps);
         struct gs_witness_step *step = &witness->steps[witness->count++];
         *step = (struct gs_witness_step){.first_seq = bases.first_seq + gs_read_uint(reader)};
         step->number = gs_read_u32(reader, GS_VECTOR_MAX);
@@ -135,7 +129,6 @@ int gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_wit
             advance_bases(&bases, step, step->number);
         }
     }
-    return 0;
 }
 
 uint32_t gs_witness_number(struct gs_core *core) {
@@ -149,9 +142,9 @@ uint32_t gs_witness_number(struct gs_core *core) {
 
 int gs_witness_resolve(struct gs_core *core) {
     const struct gs_origin_state **numbered = malloc((core->origins.count + 1) * sizeof(struct gs_origin_state *));
-    int error = numbered == NULL ? GS_ENOMEM : 0;
-    uint32_t count = error == 0 ? gs_witness_number(core) : 0;
-    for (uint32_t i = 0; i < core->origins.count && error == 0; i++) {
+    int error = 0;
+    uint32_t count = gs_witness_number(core);
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         numbered[core->origins.list[i]->number] =
             core->origins.list[i]; /* of equal numbers, the last one has a batch */
     }

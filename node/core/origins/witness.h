@@ -19,8 +19,8 @@ struct gs_witness {
     uint64_t known_from; /* the history before this sequence number was discarded; 0: it is complete */
 };
 
-/* Records the dependencies of an applied or locally written batch. Returns 0 or GS_ENOMEM. */
-int gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head);
+/* Records the dependencies of an applied or locally written batch. */
+void gs_witness_note(const struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head);
 /* Finds the last event of the origin `of` that `origin` had applied when it wrote its event `seq`. Returns false if the
  * dependencies of so old an event are no longer retained. */
 bool gs_witness_at(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t seq, const gs_origin *of,
@@ -32,7 +32,7 @@ uint32_t gs_witness_number(struct gs_core *core);
  * (gs_witness_number) until gs_witness_resolve replaces the numbers with pointers. The node writes differences. It also
  * reads absolute numbers, which older checkpoints and the snapshots of release 0.8 have. */
 void gs_witness_write(const struct gs_witness *witness, struct gs_buffer *out);
-int gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_witness *witness);
+void gs_witness_read(struct gs_reader *reader, bool as_differences, struct gs_witness *witness);
 int gs_witness_resolve(struct gs_core *core);
 void gs_witness_close(struct gs_witness *witness);
 

@@ -10,11 +10,11 @@ bool gs_admission_rejects(const struct gs_core *core, const struct gs_peer_state
            (peer->admission.level < GS_FORM_OLDEST_PEER || peer->admission.oldest > core->config.reads);
 }
 
-int gs_admission_announce(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
+void gs_admission_announce(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_buffer message = {0};
     if (core->config.version == NULL) {
-        return 0;
+        return;
     }
     gs_message_write_levels(core->config.reads, GS_FORM_OLDEST_PEER, &message);
-    return gs_update_send(update, peer->id, &message);
+    gs_update_send(update, peer->id, &message);
 }

@@ -23,7 +23,7 @@ struct gs_admission {
 /* True if the peer must be rejected. Call it only after the peer has sent its levels or a ping. A core without a
  * version announces nothing and rejects no peer. */
 bool gs_admission_rejects(const struct gs_core *core, const struct gs_peer_state *peer);
-/* Sends the first message of a link. Returns 0 or GS_ENOMEM. */
-int gs_admission_announce(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
+/* Sends the first message of a link. */
+void gs_admission_announce(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update);
 
 #endif

@@ -25,17 +25,15 @@ struct gs_contact {
 
 /* Returns the time from which a link or path counts as failing, unless the peer responds before. */
 uint64_t gs_relay_failure_mono_ms(const struct gs_peer_state *peer);
-/* True until that time. `peer` may be NULL. */
-bool gs_relay_works(const struct gs_core *core, const struct gs_peer_state *peer);
 /* False for a relayed peer whose link works. Two busy members would otherwise keep each other's paths in use. */
 bool gs_relay_is_needed(const struct gs_core *core, const struct gs_peer_state *peer);
 
 /* Removes the relayed peer, if there is one. The stamps remain. */
 void gs_contact_close(struct gs_members *members, struct gs_contact *contact);
-/* Completes, signs and sends a packet that has its purpose, path, echo and messages. Returns 0 or GS_ENOMEM. */
-int gs_contact_post(struct gs_core *core, struct gs_contact *contact, struct gs_packet *packet,
-                    struct gs_update *update);
-/* Sends the outbox in one packet. Returns 0 or GS_ENOMEM. */
-int gs_contact_flush(struct gs_core *core, struct gs_contact *contact, struct gs_update *update);
+/* Completes, signs and sends a packet that has its purpose, path, echo and messages. */
+void gs_contact_post(struct gs_core *core, struct gs_contact *contact, struct gs_packet *packet,
+                     struct gs_update *update);
+/* Sends the outbox in one packet. */
+void gs_contact_flush(struct gs_core *core, struct gs_contact *contact, struct gs_update *update);
 
 #endif

@@ -27,25 +27,26 @@ bool gs_credit_granted(struct gs_peer_state *peer, uint32_t parts) {
     return waited;
 }
 
-int gs_credit_pay(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
+void gs_credit_pay(struct gs_core *core, struct gs_update *update) {
     if (gs_sync_is_paced(core)) {
-        return 0; /* it stays owed */
+        return; /* it stays owed */
     }
-    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
         struct gs_peer_state *peer = &core->peers.list[i];
         if (peer->owed > 0) {
             struct gs_buffer message = {0};
             gs_message_write_credit(peer->owed, &message);
             peer->owed = 0;
             peer->pull_mono_ms = core->mono_ms;
-            error = gs_update_send(update, peer->id, &message);
+            gs_update_send(update, peer->id, &message);
         }
     }
-    return error;
 }
 
 int gs_credit_tick(struct gs_core *core, struct gs_update *update) {
     bool stored = gs_group_is_empty(core) && !core->log.in_flight;
-    return stored ? gs_credit_pay(core, update) : 0;
+    if (stored) {
+        gs_credit_pay(core, update);
+    }
+    return 0;
 }

@@ -14,7 +14,7 @@ struct gs_update;
 void gs_credit_begin(struct gs_peer_state *peer);
 bool gs_credit_spend(struct gs_peer_state *peer);
 bool gs_credit_granted(struct gs_peer_state *peer, uint32_t parts);
-int gs_credit_pay(struct gs_core *core, struct gs_update *update);
+void gs_credit_pay(struct gs_core *core, struct gs_update *update);
 /* Sends peers the flow-control credit that a rate limit has delayed, so that they can send more batches. */
 int gs_credit_tick(struct gs_core *core, struct gs_update *update);
 

@@ -25,7 +25,6 @@ static int declare(struct gs_core *core, bool moved) {
     struct gs_buffer values[FIELD_COUNT] = {{0}};
     struct gs_op ops[FIELD_COUNT];
     uint32_t count = 0;
-    bool failed = false;
     char id[GS_MEMBER_ID_SIZE];
     gs_write_uint(&values[0], core->config.reads);
     gs_write_str(&values[1], core->config.version, strlen(core->config.version));
@@ -36,7 +35,6 @@ static int declare(struct gs_core *core, bool moved) {
         ops[count] = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[i]}};
         ops[count].value = gs_slice_make(values[i].bytes, values[i].length);
         count += is_set[i] ? 1 : 0;
-        failed = failed || values[i].failed != 0;
     }
     struct gs_write_change change = {
         .aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
@@ -51,7 +49,7 @@ static int declare(struct gs_core *core, bool moved) {
         .change_count = 1,
         .changes = &change,
     };
-    int error = failed ? GS_ENOMEM : gs_write_own(core, &write);
+    int error = gs_write_own(core, &write);
     for (int i = 0; i < FIELD_COUNT; i++) {
         gs_buffer_close(&values[i]);
     }

@@ -20,31 +20,33 @@ bool gs_forward_feeds(const struct gs_core *core, const struct gs_peer_state *li
 }
 
 /* All packets use one lane, because the receiver discards those that were overtaken. */
-static int send_to(const struct gs_peer_state *link, const struct gs_packet *packet, struct gs_update *update) {
+static void send_to(const struct gs_peer_state *link, const struct gs_packet *packet, struct gs_update *update) {
     struct gs_buffer message = {0};
     gs_message_write_packet(packet, &message);
-    return gs_update_send_in(update, link->id, GS_LANE_FRESH, &message);
+    gs_update_send_in(update, link->id, GS_LANE_FRESH, &message);
 }
 
-static int spread(struct gs_core *core, const struct gs_packet *packet, struct gs_update *update) {
+static void spread(struct gs_core *core, const struct gs_packet *packet, struct gs_update *update) {
     const uint32_t relays = packet->path.count;
     const struct gs_peer_state *receiver = gs_members_link(core, &packet->to);
     const uint32_t first = core->peers.count > FAN_OUT ? (uint32_t)gs_rng_below(&core->rng, core->peers.count) : 0;
     uint32_t left = relays == GS_PACKET_RELAYS_MAX ? 0 : relays < FAN_OUT ? FAN_OUT - relays : 1;
-    int error = relays > 0 && gs_detector_hears(core, receiver) ? send_to(receiver, packet, update) : 0;
-    for (uint32_t i = 0; error == 0 && left > 0 && i < core->peers.count; i++) {
+    if (relays > 0 && gs_detector_hears(core, receiver)) {
+        send_to(receiver, packet, update);
+    }
+    for (uint32_t i = 0; left > 0 && i < core->peers.count; i++) {
         const struct gs_peer_state *link = &core->peers.list[(first + i) % core->peers.count];
         if (link != receiver && gs_detector_hears(core, link) && gs_packet_position(packet, &link->key) < 0) {
-            error = send_to(link, packet, update);
+            send_to(link, packet, update);
             left--;
         }
     }
-    return error;
 }
 
-int gs_forward_packet(struct gs_core *core, const struct gs_packet *packet, struct gs_update *update) {
+void gs_forward_packet(struct gs_core *core, const struct gs_packet *packet, struct gs_update *update) {
     if (packet->purpose == GS_PACKET_SEEK) {
-        return spread(core, packet, update);
+        spread(core, packet, update);
+        return;
     }
     const uint32_t position = (uint32_t)gs_packet_position(packet, &core->config.keys.public_key);
     struct gs_peer_state *next =
@@ -57,5 +59,7 @@ int gs_forward_packet(struct gs_core *core, const struct gs_packet *packet, stru
         }
         next->feed.until_mono_ms = core->mono_ms + FEED_MS;
     }
-    return next != NULL ? send_to(next, packet, update) : 0;
+    if (next != NULL) {
+        send_to(next, packet, update);
+    }
 }

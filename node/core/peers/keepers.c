@@ -85,8 +85,8 @@ static bool must_stay_fixed(const struct gs_core *core, const struct gs_keepers_
     return stays;
 }
 
-/* Names the members in the order of their origins, which is that of the registry. False when out of memory. */
-static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
+/* Names the members in the order of their origins, which is that of the registry. */
+static void name_set(const struct gs_core *core, struct gs_keepers_view *view) {
     struct gs_buffer all = {0};
     struct gs_keepers_view named = {.count = view->count};
     for (uint32_t i = 0; i < view->count; i++) {
@@ -99,9 +99,7 @@ static bool name_set(const struct gs_core *core, struct gs_keepers_view *view) {
     }
     view->follows = !must_stay_fixed(core, view, &all);
     name_rule(&all, view->follows, view->set);
-    bool complete = all.failed == 0;
     gs_buffer_close(&all);
-    return complete;
 }
 
 static bool list_members(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper) {
@@ -128,7 +126,11 @@ static bool list_members(const struct gs_core *core, struct gs_keepers_view *vie
 }
 
 bool gs_keepers_read_view(const struct gs_core *core, struct gs_keepers_view *view, struct gs_keeper *keeper) {
-    return list_members(core, view, keeper) && name_set(core, view);
+    if (!list_members(core, view, keeper)) {
+        return false;
+    }
+    name_set(core, view);
+    return true;
 }
 
 bool gs_keepers_all_declared(const struct gs_core *core, const struct gs_keepers_view *view, struct gs_keeper *keeper) {

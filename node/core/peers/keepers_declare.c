@@ -32,7 +32,7 @@ static int declare(struct gs_core *core, const struct gs_keepers_view *view, uin
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     gs_keepers_note_declaration(core, view);
-    int error = value.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    int error = gs_write_own(core, &write);
     gs_buffer_close(&value);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
 }

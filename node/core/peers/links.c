@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static void send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     peer->ping_mono_ms = core->mono_ms;
-    return gs_paths_ping(core, peer, update);
+    gs_paths_ping(core, peer, update);
 }
 
 /* The greeting comes before the response to the peer's start, which must know by then which types have homes, and the
@@ -25,7 +25,8 @@ static int send_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs
 int gs_links_up(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, &event->peer.key);
     if (trusted == NULL || core->peers.count + core->peers.rejected_count == GS_CORE_PEERS_MAX) {
-        return gs_update_drop(update, event->peer.peer);
+        gs_update_drop(update, event->peer.peer);
+        return 0;
     }
     struct gs_peer_state *peer = &core->peers.list[core->peers.count++];
     *peer = (struct gs_peer_state){.id = event->peer.peer, .key = event->peer.key};
@@ -37,13 +38,13 @@ int gs_links_up(struct gs_core *core, const struct gs_core_event *event, struct 
         memcpy(peer->address, event->peer.address.bytes, length);
     }
     gs_volatile_note_new_link(core);
-    int error = gs_admission_announce(core, peer, update);
-    error = error != 0 ? error : gs_homes_tell(core, peer, update);
-    error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
-    error = error != 0 ? error : send_ping(core, peer, update);
-    error = error != 0 ? error : gs_instances_tell(core, peer, update);
-    error = error != 0 ? error : gs_members_peer_up(core, peer, update);
-    return error != 0 ? error : gs_sync_send_vector(core, peer, GS_VECTOR_URGENT, update);
+    gs_admission_announce(core, peer, update);
+    gs_homes_tell(core, peer, update);
+    gs_dismissal_tell(core, peer, update);
+    send_ping(core, peer, update);
+    gs_instances_tell(core, peer, update);
+    gs_members_peer_up(core, peer, update);
+    return gs_sync_send_vector(core, peer, GS_VECTOR_URGENT, update);
 }
 
 static void remove_admitted(struct gs_core *core, gs_peer id) {
@@ -95,29 +96,32 @@ void gs_links_down(struct gs_core *core, gs_peer id, bool replaced) {
     }
 }
 
-int gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                  struct gs_update *update) {
+void gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                   struct gs_update *update) {
     GS_ASSERT(message->kind == GS_MESSAGE_LEVELS || message->kind == GS_MESSAGE_PING);
     struct gs_buffer pong = {0};
     if (message->kind == GS_MESSAGE_LEVELS) {
         peer->admission.level = message->level;
         peer->admission.oldest = message->oldest_level;
-        return 0;
+        return;
     }
     gs_clocks_hear(core, peer, message->time_ms);
     gs_message_write_ping(true, message->time_ms, &pong);
-    return gs_update_send(update, peer->id, &pong);
+    gs_update_send(update, peer->id, &pong);
 }
 
 static int take_rejected(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                          struct gs_update *update) {
     switch (message->kind) {
     case GS_MESSAGE_PING:
-        return gs_links_hear(core, peer, message, update);
+        gs_links_hear(core, peer, message, update);
+        return 0;
     case GS_MESSAGE_OWNED:
-        return gs_homes_told(core, &message->ask.owned);
+        gs_homes_told(core, &message->ask.owned);
+        return 0;
     case GS_MESSAGE_STATEMENT:
-        return gs_instances_statement(core, peer, &message->statement, update);
+        gs_instances_statement(core, peer, &message->statement, update);
+        return 0;
     case GS_MESSAGE_HOLDINGS:
         return gs_start_holdings(core, peer, message, update);
     default:
@@ -133,7 +137,7 @@ int gs_links_hear_rejected(struct gs_core *core, const struct gs_core_event *eve
     }
     int error = gs_message_decode(event->peer.message.bytes, event->peer.message.length, &message);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : 0;
+        return 0;
     }
     peer->heard_mono_ms = core->mono_ms;
     error = take_rejected(core, peer, &message, update);
@@ -141,25 +145,26 @@ int gs_links_hear_rejected(struct gs_core *core, const struct gs_core_event *eve
     return error;
 }
 
-static int tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static void tick_peer(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     if (core->mono_ms - peer->heard_mono_ms >= PEER_SILENCE_MS || gs_closing_ends_link(core, peer)) {
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return;
     }
     if (core->mono_ms - peer->ping_mono_ms < GS_PING_INTERVAL_MS) {
-        return 0;
+        return;
     }
-    int error = core->mode.waiting_for_peers && !peer->vouched ? gs_instances_tell(core, peer, update) : 0;
-    error = error != 0 ? error : gs_dismissal_tell(core, peer, update);
-    return error != 0 ? error : send_ping(core, peer, update);
+    if (core->mode.waiting_for_peers && !peer->vouched) {
+        gs_instances_tell(core, peer, update);
+    }
+    gs_dismissal_tell(core, peer, update);
+    send_ping(core, peer, update);
 }
 
-int gs_links_tick(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
-        error = tick_peer(core, &core->peers.list[i], update);
+void gs_links_tick(struct gs_core *core, struct gs_update *update) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        tick_peer(core, &core->peers.list[i], update);
     }
-    for (uint32_t i = 0; error == 0 && i < core->peers.rejected_count; i++) {
-        error = tick_peer(core, &core->peers.rejected[i], update);
+    for (uint32_t i = 0; i < core->peers.rejected_count; i++) {
+        tick_peer(core, &core->peers.rejected[i], update);
     }
-    return error;
 }

@@ -13,11 +13,11 @@ void gs_links_down(struct gs_core *core, gs_peer id, bool replaced);
 /* Moves an admitted peer to the rejected ones, which invalidates `peer`. */
 void gs_links_reject(struct gs_core *core, const struct gs_peer_state *peer);
 /* Takes a message of the kind GS_MESSAGE_LEVELS or GS_MESSAGE_PING. */
-int gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                  struct gs_update *update);
+void gs_links_hear(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                   struct gs_update *update);
 /* Takes a GS_CORE_MESSAGE event whose link is not admitted. */
 int gs_links_hear_rejected(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 /* Sends the heartbeats, and closes silent links. */
-int gs_links_tick(struct gs_core *core, struct gs_update *update);
+void gs_links_tick(struct gs_core *core, struct gs_update *update);
 
 #endif

@@ -74,7 +74,7 @@ static void remove_at(struct gs_core *core, uint32_t place) {
             (members->count - place) * sizeof members->entries[0]);
 }
 
-/* Finds or adds. NULL: out of memory, or there are too many. */
+/* Finds or adds. NULL: there are too many. */
 static struct gs_member_entry *get(struct gs_core *core, const gs_public_key *key) {
     struct gs_members *members = core->members;
     uint32_t place = place_of(members, key);
@@ -152,20 +152,18 @@ int gs_members_start(struct gs_core *core) {
 }
 
 /* Sends one record to peers, but not to `source`: to all of few, to some of many. */
-static int tell(struct gs_core *core, struct gs_slice record, gs_peer source, bool all, struct gs_update *update) {
+static void tell(struct gs_core *core, struct gs_slice record, gs_peer source, bool all, struct gs_update *update) {
     uint32_t left = all || core->peers.count <= TELL_MAX ? core->peers.count : TELL_MAX;
     uint32_t first = core->peers.count > 0 ? (uint32_t)gs_rng_below(&core->rng, core->peers.count) : 0;
     uint32_t step = left == core->peers.count ? 1 : core->peers.count / left;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < left; i++) {
+    for (uint32_t i = 0; i < left; i++) {
         const struct gs_peer_state *peer = &core->peers.list[(first + i * step) % core->peers.count];
         if (peer->id != source) {
             struct gs_buffer message = {0};
             gs_message_write_members(&record, 1, NULL, 0, &message);
-            error = gs_update_send(update, peer->id, &message);
+            gs_update_send(update, peer->id, &message);
         }
     }
-    return error;
 }
 
 /* Somebody holds a record of ours that we know nothing of, or that another life of ours has made: ours is newer now. */
@@ -180,22 +178,25 @@ static int refute(struct gs_core *core, struct gs_peer_state *peer, struct gs_sl
     }
     if (gs_member_read(bytes, &core->config.cluster, &said) != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     members->number_seen = number > members->number_seen ? number : members->number_seen;
     int error = gs_members_renew(core, number);
-    return error != 0 ? error : tell(core, gs_members_record(&members->own_record), 0, false, update);
+    if (error == 0) {
+        tell(core, gs_members_record(&members->own_record), 0, false, update);
+    }
+    return error;
 }
 
 /* Puts a record that was verified in the place of the older one. `*ret_news`: it says something else. */
-static int put(struct gs_core *core, const struct gs_member *member, struct gs_slice bytes, bool *ret_news) {
+static void put(struct gs_core *core, const struct gs_member *member, struct gs_slice bytes, bool *ret_news) {
     struct gs_member_entry *entry = get(core, &member->head.key);
+    if (entry == NULL) {
+        return; /* too many: not taken */
+    }
     struct gs_buffer record = {0};
     gs_buffer_append(&record, bytes.bytes, bytes.length);
-    if (entry == NULL || record.failed != 0) {
-        gs_buffer_close(&record);
-        return entry == NULL && core->members->count == GS_MEMBERS_MAX ? 0 : GS_ENOMEM; /* too many: not taken */
-    }
     bool known = entry->record.length > 0;
     *ret_news = !known || !gs_member_same(&entry->member, member);
     entry->dial_due = entry->dial_due || *ret_news;
@@ -209,7 +210,6 @@ static int put(struct gs_core *core, const struct gs_member *member, struct gs_s
     if (*ret_news) {
         note_later(core);
     }
-    return 0;
 }
 
 int gs_members_take(struct gs_core *core, struct gs_peer_state *peer, struct gs_slice bytes, bool *ret_taken,
@@ -233,14 +233,18 @@ int gs_members_take(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     }
     if (error != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     bool news = false;
-    error = put(core, &member, bytes, &news);
+    put(core, &member, bytes, &news);
     if (ret_taken != NULL) {
-        *ret_taken = error == 0;
+        *ret_taken = true;
     }
-    return error == 0 && news ? tell(core, bytes, peer->id, false, update) : error;
+    if (news) {
+        tell(core, bytes, peer->id, false, update);
+    }
+    return 0;
 }
 
 /* What we know, by numbers, our own record included; sorted by key. */
@@ -261,13 +265,13 @@ static uint32_t list_known(const struct gs_core *core, struct gs_member_known kn
 }
 
 /* Our own record, and the question for what we lack. */
-static int ask(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
+static void ask(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_member_known known[GS_MEMBERS_MAX + 1];
     struct gs_slice own = gs_members_record(&core->members->own_record);
     struct gs_buffer message = {0};
     uint32_t count = list_known(core, known);
     gs_message_write_members(&own, 1, known, count, &message);
-    return gs_update_send(update, peer->id, &message);
+    gs_update_send(update, peer->id, &message);
 }
 
 static uint64_t number_in(const struct gs_member_message *message, const gs_public_key *key) {
@@ -286,8 +290,8 @@ static uint64_t number_in(const struct gs_member_message *message, const gs_publ
 }
 
 /* The records that the peer lacks, as it says. */
-static int answer(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_member_message *asked,
-                  struct gs_update *update) {
+static void answer(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_member_message *asked,
+                   struct gs_update *update) {
     const struct gs_members *members = core->members;
     struct gs_slice records[GS_MEMBERS_MAX + 1];
     uint32_t count = 0;
@@ -301,24 +305,21 @@ static int answer(struct gs_core *core, const struct gs_peer_state *peer, const 
         records[count++] = gs_members_record(&members->own_record);
     }
     if (count == 0) {
-        return 0;
+        return;
     }
     struct gs_buffer message = {0};
     gs_message_write_members(records, count, NULL, 0, &message);
-    return gs_update_send(update, peer->id, &message);
+    gs_update_send(update, peer->id, &message);
 }
 
-int gs_members_peer_up(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+void gs_members_peer_up(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_member_entry *entry = get(core, &peer->key);
-    if (entry == NULL && core->members->count < GS_MEMBERS_MAX) {
-        return GS_ENOMEM;
-    }
     if (entry != NULL) {
         entry->news_mono_ms = core->mono_ms > 0 ? core->mono_ms : 1;
         entry->may_have_events = true;
     }
     core->members->look_mono_ms = 0;
-    return ask(core, peer, update);
+    ask(core, peer, update);
 }
 
 int gs_members_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
@@ -328,41 +329,40 @@ int gs_members_message(struct gs_core *core, struct gs_peer_state *peer, const s
     for (uint32_t i = 0; error == 0 && update->drop_count == 0 && i < said->record_count; i++) {
         error = gs_members_take(core, peer, said->records[i], NULL, update);
     }
-    return error == 0 && update->drop_count == 0 && said->asks ? answer(core, peer, said, update) : error;
+    if (error == 0 && update->drop_count == 0 && said->asks) {
+        answer(core, peer, said, update);
+    }
+    return error;
 }
 
 /* Keys that are no longer trusted are members no more. */
-static int prune(struct gs_core *core, struct gs_update *update) {
+static void prune(struct gs_core *core, struct gs_update *update) {
     struct gs_members *members = core->members;
-    int error = 0;
-    for (uint32_t i = members->count; error == 0 && i-- > 0;) {
+    for (uint32_t i = members->count; i-- > 0;) {
         if (!is_welcome(core, &members->entries[i]->key)) {
             struct gs_core_dial nowhere = {.key = members->entries[i]->key};
-            error = gs_update_dial(update, &nowhere);
+            gs_update_dial(update, &nowhere);
             remove_at(core, i);
             note_later(core);
         }
     }
     members->trust_changed = false;
-    return error;
 }
 
-static int hand_out_addresses(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < core->members->count; i++) {
+static void hand_out_addresses(struct gs_core *core, struct gs_update *update) {
+    for (uint32_t i = 0; i < core->members->count; i++) {
         struct gs_member_entry *entry = core->members->entries[i];
         if (entry->dial_due) {
             struct gs_core_dial dial = {.key = entry->key, .count = entry->member.address_count};
             memcpy(dial.addresses, entry->member.addresses, sizeof dial.addresses);
             entry->dial_due = false;
-            error = gs_update_dial(update, &dial);
+            gs_update_dial(update, &dial);
         }
     }
-    return error;
 }
 
 /* [record, …], our own first. */
-static int write_note(struct gs_core *core, struct gs_update *update) {
+static void write_note(struct gs_core *core, struct gs_update *update) {
     const struct gs_members *members = core->members;
     struct gs_buffer bytes = {0};
     uint32_t count = 1;
@@ -377,19 +377,18 @@ static int write_note(struct gs_core *core, struct gs_update *update) {
         }
     }
     core->members->note_due = false;
-    return gs_update_note(update, GS_NOTE_MEMBERS, &bytes);
+    gs_update_note(update, GS_NOTE_MEMBERS, &bytes);
 }
 
 /* A note is what a disk says: it is checked as if a peer had said it, and what is not right is left out. */
-int gs_members_note(struct gs_core *core, struct gs_slice bytes) {
+void gs_members_note(struct gs_core *core, struct gs_slice bytes) {
     struct gs_reader reader;
-    int error = 0;
     if (bytes.length > NOTE_BYTES_MAX) {
-        return 0;
+        return;
     }
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     uint32_t count = gs_read_array(&reader, GS_MEMBERS_MAX + 1);
-    for (uint32_t i = 0; error == 0 && i < count && reader.error == 0; i++) {
+    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
         struct gs_slice record = gs_read_bin(&reader, GS_MEMBER_BYTES_MAX);
         struct gs_member member;
         bool news = false;
@@ -399,10 +398,9 @@ int gs_members_note(struct gs_core *core, struct gs_slice bytes) {
         if (is_own(core, &member.head.key)) {
             core->members->number_seen = member.head.number;
         } else if (is_welcome(core, &member.head.key)) {
-            error = put(core, &member, record, &news);
+            put(core, &member, record, &news);
         }
     }
-    return error;
 }
 
 int gs_members_leave(struct gs_core *core, struct gs_update *update) {
@@ -412,23 +410,30 @@ int gs_members_leave(struct gs_core *core, struct gs_update *update) {
     }
     members->own.head.intent = GS_MEMBER_LEAVING;
     int error = sign_own(core, members->number_seen + 1);
-    error = error != 0 ? error : tell(core, gs_members_record(&members->own_record), 0, true, update);
-    return error != 0 ? error : write_note(core, update);
+    if (error == 0) {
+        tell(core, gs_members_record(&members->own_record), 0, true, update);
+        write_note(core, update);
+    }
+    return error;
 }
 
-int gs_members_step(struct gs_core *core, struct gs_update *update) {
+void gs_members_step(struct gs_core *core, struct gs_update *update) {
     struct gs_members *members = core->members;
-    int error = members->trust_changed ? prune(core, update) : 0;
-    members->relay_mono_ms = core->mono_ms >= members->look_mono_ms ? core->mono_ms : members->relay_mono_ms;
-    error = error != 0 ? error : gs_probes_step(core, update);
-    error = error != 0 ? error : hand_out_addresses(core, update);
-    if (error == 0 && core->mono_ms >= members->exchange_mono_ms) {
-        members->exchange_mono_ms = core->mono_ms + EXCHANGE_MS / 2 + gs_rng_below(&core->rng, EXCHANGE_MS);
-        error = core->peers.count > 0
-                    ? ask(core, &core->peers.list[gs_rng_below(&core->rng, core->peers.count)], update)
-                    : 0;
+    if (members->trust_changed) {
+        prune(core, update);
     }
-    return error == 0 && members->note_due && core->mono_ms >= members->note_mono_ms ? write_note(core, update) : error;
+    members->relay_mono_ms = core->mono_ms >= members->look_mono_ms ? core->mono_ms : members->relay_mono_ms;
+    gs_probes_step(core, update);
+    hand_out_addresses(core, update);
+    if (core->mono_ms >= members->exchange_mono_ms) {
+        members->exchange_mono_ms = core->mono_ms + EXCHANGE_MS / 2 + gs_rng_below(&core->rng, EXCHANGE_MS);
+        if (core->peers.count > 0) {
+            ask(core, &core->peers.list[gs_rng_below(&core->rng, core->peers.count)], update);
+        }
+    }
+    if (members->note_due && core->mono_ms >= members->note_mono_ms) {
+        write_note(core, update);
+    }
 }
 
 uint64_t gs_members_deadline(const struct gs_core *core) {
@@ -478,5 +483,5 @@ struct gs_slice gs_member_field(const struct gs_core *core, const gs_public_key 
     if (cell != NULL) {
         (void)gs_aggregate_field(cell->aggregate, &(struct gs_path){1, &field}, buffer);
     }
-    return gs_slice_make(buffer->bytes, buffer->failed == 0 ? buffer->length : 0);
+    return gs_slice_make(buffer->bytes, buffer->length);
 }

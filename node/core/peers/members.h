@@ -74,14 +74,14 @@ struct gs_forward {
 };
 
 /* members.c */
-int gs_members_note(struct gs_core *core, struct gs_slice bytes);
+void gs_members_note(struct gs_core *core, struct gs_slice bytes);
 /* START: our own record. */
 int gs_members_start(struct gs_core *core);
-int gs_members_peer_up(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
+void gs_members_peer_up(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 int gs_members_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                        struct gs_update *update);
 /* After every step: looks, probes, exchanges, addresses and notes that are due. */
-int gs_members_step(struct gs_core *core, struct gs_update *update);
+void gs_members_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_members_deadline(const struct gs_core *core);
 /* LEAVE */
 int gs_members_leave(struct gs_core *core, struct gs_update *update);
@@ -122,7 +122,7 @@ bool gs_detector_hears(const struct gs_core *core, const struct gs_peer_state *p
 
 /* probes.c */
 /* Asks for members that are in doubt; ends rounds and forwards that wait for too long. */
-int gs_probes_step(struct gs_core *core, struct gs_update *update);
+void gs_probes_step(struct gs_core *core, struct gs_update *update);
 int gs_probes_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                     struct gs_update *update);
 int gs_probes_answered(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,

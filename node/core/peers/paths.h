@@ -1,6 +1,5 @@
 /* Detects failing links by their pings, searches for paths through other members, and accepts the packets that arrive
- * over them. This creates and removes the relayed peers of relay.h. Functions that return an int return 0 or
- * GS_ENOMEM. */
+ * over them. This creates and removes the relayed peers of relay.h. */
 #ifndef GS_NODE_CORE_PEERS_PATHS_H
 #define GS_NODE_CORE_PEERS_PATHS_H
 
@@ -13,16 +12,16 @@ enum {
 };
 
 /* Sends nothing if a ping was just sent, or to a relayed peer whose link works. */
-int gs_paths_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
+void gs_paths_ping(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 /* Call when the peer has responded to a ping. */
 void gs_paths_note_pong(struct gs_core *core, struct gs_peer_state *peer);
 
 /* Handles a packet from a link. Sets `*ret_sender` if its messages are to be delivered to this node. */
-int gs_paths_receive(struct gs_core *core, struct gs_peer_state *link, const struct gs_packet *packet,
-                     struct gs_peer_state **ret_sender, struct gs_update *update);
+void gs_paths_receive(struct gs_core *core, struct gs_peer_state *link, const struct gs_packet *packet,
+                      struct gs_peer_state **ret_sender, struct gs_update *update);
 /* Searches for paths, and maintains those that are in use. */
-int gs_paths_look(struct gs_core *core, struct gs_update *update);
+void gs_paths_look(struct gs_core *core, struct gs_update *update);
 /* Sends the step's relayed messages, and schedules the next gs_paths_look. */
-int gs_paths_flush(struct gs_core *core, struct gs_update *update);
+void gs_paths_flush(struct gs_core *core, struct gs_update *update);
 
 #endif

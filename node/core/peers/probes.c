@@ -48,7 +48,7 @@ static uint32_t draw_helpers(struct gs_core *core, const struct gs_member_entry 
     return met < GS_PROBE_HELPERS ? met : GS_PROBE_HELPERS;
 }
 
-static int begin_round(struct gs_core *core, struct gs_member_entry *entry, struct gs_update *update) {
+static void begin_round(struct gs_core *core, struct gs_member_entry *entry, struct gs_update *update) {
     struct gs_probe_round *round = &entry->round;
     struct gs_member_known target = {.key = entry->key, .number = entry->member.head.number};
     *round = (struct gs_probe_round){.begun_mono_ms = core->mono_ms, .number = target.number};
@@ -59,13 +59,11 @@ static int begin_round(struct gs_core *core, struct gs_member_entry *entry, stru
     round->open = round->asked > 0;
     core->stats.probes += round->open ? 1 : 0;
     entry->unanswered = entry->unanswered || !round->open; /* nobody to ask is no answer */
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < round->asked; i++) {
+    for (uint32_t i = 0; i < round->asked; i++) {
         struct gs_buffer message = {0};
         gs_message_write_probe(round->id, &target, &message);
-        error = gs_update_send(update, round->helpers[i], &message);
+        gs_update_send(update, round->helpers[i], &message);
     }
-    return error;
 }
 
 static void end_round(struct gs_core *core, struct gs_member_entry *entry) {
@@ -82,7 +80,7 @@ static void end_round(struct gs_core *core, struct gs_member_entry *entry) {
     core->members->look_mono_ms = 0;
 }
 
-static int step_entry(struct gs_core *core, struct gs_member_entry *entry, struct gs_update *update) {
+static void step_entry(struct gs_core *core, struct gs_member_entry *entry, struct gs_update *update) {
     struct gs_probe_round *round = &entry->round;
     uint64_t detour_ms = gs_detector_detour(core);
     uint64_t round_ms = gs_detector_patience(core, entry->life == GS_PEER_DEAD ? DEAD_ROUND_MS : ROUND_MS) + detour_ms;
@@ -91,65 +89,64 @@ static int step_entry(struct gs_core *core, struct gs_member_entry *entry, struc
         end_round(core, entry);
     }
     bool heard = gs_detector_hears(core, gs_members_link(core, &entry->key));
-    if (heard || entry->life == GS_PEER_LEFT || round->open ||
-        (round->id != 0 && core->mono_ms - round->begun_mono_ms < round_ms)) {
-        return 0;
+    if (!heard && entry->life != GS_PEER_LEFT && !round->open &&
+        (round->id == 0 || core->mono_ms - round->begun_mono_ms >= round_ms)) {
+        begin_round(core, entry, update);
     }
-    return begin_round(core, entry, update);
 }
 
-static int refuse(struct gs_core *core, gs_peer asker, uint64_t id, struct gs_update *update) {
+static void refuse(struct gs_core *core, gs_peer asker, uint64_t id, struct gs_update *update) {
     struct gs_buffer message = {0};
     if (gs_peer_find(core, asker) == NULL) {
-        return 0;
+        return;
     }
     gs_message_write_probe_answer(id, (struct gs_slice){0}, &message);
-    return gs_update_send(update, asker, &message);
+    gs_update_send(update, asker, &message);
 }
 
-static int expire_forwards(struct gs_core *core, struct gs_update *update) {
+static void expire_forwards(struct gs_core *core, struct gs_update *update) {
     struct gs_members *members = core->members;
-    int error = 0;
-    for (uint32_t i = members->forward_count; error == 0 && i-- > 0;) {
+    for (uint32_t i = members->forward_count; i-- > 0;) {
         if (core->mono_ms >= members->forwards[i].until_mono_ms) {
             struct gs_forward late = members->forwards[i];
             members->forwards[i] = members->forwards[--members->forward_count];
-            error = refuse(core, late.asker, late.asker_id, update);
+            refuse(core, late.asker, late.asker_id, update);
         }
     }
-    return error;
 }
 
-int gs_probes_step(struct gs_core *core, struct gs_update *update) {
+void gs_probes_step(struct gs_core *core, struct gs_update *update) {
     struct gs_members *members = core->members;
     if (core->mono_ms < members->look_mono_ms) {
-        return 0;
+        return;
     }
     members->look_mono_ms = core->mono_ms + LOOK_MS;
     gs_detector_examine(core);
     bool doubt = gs_detector_judge(core);
-    int error = expire_forwards(core, update);
-    for (uint32_t i = 0; error == 0 && i < members->count; i++) {
-        error = step_entry(core, members->entries[i], update);
+    expire_forwards(core, update);
+    for (uint32_t i = 0; i < members->count; i++) {
+        step_entry(core, members->entries[i], update);
     }
     if (members->look_mono_ms == 0) {
         doubt = gs_detector_judge(core); /* a round has ended */
     }
     members->look_mono_ms = core->mono_ms + (doubt || members->forward_count > 0 ? DOUBT_LOOK_MS : LOOK_MS);
-    return error;
 }
 
-static int send_proof(gs_peer asker, uint64_t id, const struct gs_buffer *record, struct gs_update *update) {
+static void send_proof(gs_peer asker, uint64_t id, const struct gs_buffer *record, struct gs_update *update) {
     struct gs_buffer message = {0};
     gs_message_write_probe_answer(id, gs_members_record(record), &message);
-    return gs_update_send(update, asker, &message);
+    gs_update_send(update, asker, &message);
 }
 
 /* Somebody looks for us. */
 static int prove_ourselves(struct gs_core *core, const struct gs_peer_state *peer,
                            const struct gs_member_message *question, struct gs_update *update) {
     int error = gs_members_renew(core, question->target.number);
-    return error != 0 ? error : send_proof(peer->id, question->id, &core->members->own_record, update);
+    if (error == 0) {
+        send_proof(peer->id, question->id, &core->members->own_record, update);
+    }
+    return error;
 }
 
 static bool has_room(const struct gs_core *core, gs_peer asker) {
@@ -171,8 +168,8 @@ static bool knows_better(const struct gs_core *core, const struct gs_member_entr
     return gs_detector_hears(core, link) || (vouched && !entry->unanswered);
 }
 
-static int send_on(struct gs_core *core, const struct gs_peer_state *asker, const struct gs_peer_state *link,
-                   const struct gs_member_message *question, struct gs_update *update) {
+static void send_on(struct gs_core *core, const struct gs_peer_state *asker, const struct gs_peer_state *link,
+                    const struct gs_member_message *question, struct gs_update *update) {
     struct gs_members *members = core->members;
     struct gs_forward *forward = &members->forwards[members->forward_count++];
     struct gs_buffer message = {0};
@@ -185,7 +182,7 @@ static int send_on(struct gs_core *core, const struct gs_peer_state *asker, cons
         members->look_mono_ms = core->mono_ms + DOUBT_LOOK_MS;
     }
     gs_message_write_probe(forward->id, &question->target, &message);
-    return gs_update_send(update, link->id, &message);
+    gs_update_send(update, link->id, &message);
 }
 
 int gs_probes_asked(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
@@ -197,17 +194,20 @@ int gs_probes_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
     const struct gs_member_entry *entry = gs_members_find(core, &question->target.key);
     const struct gs_peer_state *link = gs_members_link(core, &question->target.key);
     if (knows_better(core, entry, link, question->target.number)) {
-        return send_proof(peer->id, question->id, &entry->record, update);
+        send_proof(peer->id, question->id, &entry->record, update);
+        return 0;
     }
     if (link == NULL || link == peer || !has_room(core, peer->id)) {
-        return refuse(core, peer->id, question->id, update);
+        refuse(core, peer->id, question->id, update);
+        return 0;
     }
-    return send_on(core, peer, link, question, update);
+    send_on(core, peer, link, question, update);
+    return 0;
 }
 
 /* An answer to what we have sent on. */
-static int hand_back(struct gs_core *core, uint64_t id, struct gs_slice proof, bool *ret_found,
-                     struct gs_update *update) {
+static void hand_back(struct gs_core *core, uint64_t id, struct gs_slice proof, bool *ret_found,
+                      struct gs_update *update) {
     struct gs_members *members = core->members;
     for (uint32_t i = 0; i < members->forward_count; i++) {
         if (members->forwards[i].id != id) {
@@ -218,12 +218,12 @@ static int hand_back(struct gs_core *core, uint64_t id, struct gs_slice proof, b
         members->forwards[i] = members->forwards[--members->forward_count];
         *ret_found = true;
         if (gs_peer_find(core, forward.asker) == NULL) {
-            return 0;
+            return;
         }
         gs_message_write_probe_answer(forward.asker_id, proof, &message);
-        return gs_update_send(update, forward.asker, &message);
+        gs_update_send(update, forward.asker, &message);
+        return;
     }
-    return 0;
 }
 
 static struct gs_member_entry *find_round(struct gs_core *core, uint64_t id, gs_peer helper, uint32_t *ret_place) {
@@ -264,10 +264,10 @@ int gs_probes_answered(struct gs_core *core, struct gs_peer_state *peer, const s
             return error;
         }
     }
-    error = hand_back(core, said->id, said->proof, &forwarded, update);
+    hand_back(core, said->id, said->proof, &forwarded, update);
     struct gs_member_entry *entry = forwarded ? NULL : find_round(core, said->id, peer->id, &place);
-    if (error != 0 || entry == NULL) {
-        return error;
+    if (entry == NULL) {
+        return 0;
     }
     /* It may have come by another way first: then it is the very record that we have. */
     bool ours = said->proof.length > 0 && gs_slice_compare(said->proof, gs_members_record(&entry->record)) == 0;

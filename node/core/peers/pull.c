@@ -5,6 +5,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
+#include "node/core/peers/push.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -26,16 +27,13 @@ bool gs_sync_is_spared(const struct gs_core *core, const struct gs_origin_state 
 
 /* Lists the origins whose batches this node currently does not accept. The caller frees `*ret_spared`, which is NULL if
  * there are none. */
-static int list_spared(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_spared **ret_spared,
-                       uint32_t *ret_count) {
+static void list_spared(const struct gs_core *core, const struct gs_peer_state *peer, struct gs_spared **ret_spared,
+                        uint32_t *ret_count) {
     if (core->stats.held == 0 && core->stats.forks == 0 && !gs_closing_has_proposals(core) &&
         !gs_untrusted_is_any_owed(core, peer)) {
-        return 0;
+        return;
     }
     struct gs_spared *spared = calloc(core->origins.count + 1, sizeof *spared);
-    if (spared == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < core->origins.count; i++) { /* sorted, as the message wants them */
         const struct gs_origin_state *origin = core->origins.list[i];
         if (gs_sync_is_spared(core, origin) || gs_untrusted_is_owed(core, peer, origin)) {
@@ -43,7 +41,6 @@ static int list_spared(const struct gs_core *core, const struct gs_peer_state *p
         }
     }
     *ret_spared = spared;
-    return 0;
 }
 
 int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum gs_vector_want want,
@@ -51,9 +48,10 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
     struct gs_buffer message = {0};
     struct gs_spared *spared = NULL;
     uint32_t spared_count = 0;
-    if (list_spared(core, peer, &spared, &spared_count) != 0) {
+    if (gs_push_flush(core, update) != 0) {
         return GS_ENOMEM;
     }
+    list_spared(core, peer, &spared, &spared_count);
     gs_message_write_vector_sparing(&core->log.stored, want, spared, spared_count, &message);
     free(spared);
     peer->vector_group = core->log.stored_group;
@@ -62,7 +60,8 @@ int gs_sync_send_vector(struct gs_core *core, struct gs_peer_state *peer, enum g
         peer->owed = 0;
         peer->pull_mono_ms = core->mono_ms;
     }
-    return gs_update_send(update, peer->id, &message);
+    gs_update_send(update, peer->id, &message);
+    return 0;
 }
 
 bool gs_sync_is_paced(const struct gs_core *core) {

@@ -95,8 +95,8 @@ uint64_t gs_relay_sent_after(const struct gs_peer_state *peer, const gs_origin *
     return gs_origin_equal(&peer->delivered.origin, origin) && peer->delivered.seq > told ? peer->delivered.seq : told;
 }
 
-int gs_contact_post(struct gs_core *core, struct gs_contact *contact, struct gs_packet *packet,
-                    struct gs_update *update) {
+void gs_contact_post(struct gs_core *core, struct gs_contact *contact, struct gs_packet *packet,
+                     struct gs_update *update) {
     struct gs_buffer storage = {0};
     const uint64_t now = core->mono_ms << GS_STAMP_TIME_SHIFT;
     contact->ours.number = now > contact->ours.number ? now : contact->ours.number + 1;
@@ -104,44 +104,45 @@ int gs_contact_post(struct gs_core *core, struct gs_contact *contact, struct gs_
     packet->to = contact->peer.key;
     packet->stamp = contact->ours;
     packet->seq = gs_vector_seq(&core->log.stored, &core->origins.self->origin);
-    int error = gs_packet_sign(packet, &core->config.cluster, &core->config.keys, &storage);
-    error = error != 0 ? error : gs_forward_packet(core, packet, update);
+    gs_packet_sign(packet, &core->config.cluster, &core->config.keys, &storage);
+    gs_forward_packet(core, packet, update);
     gs_buffer_close(&storage);
-    return error;
 }
 
-int gs_contact_flush(struct gs_core *core, struct gs_contact *contact, struct gs_update *update) {
+void gs_contact_flush(struct gs_core *core, struct gs_contact *contact, struct gs_update *update) {
     struct gs_packet packet = {.purpose = GS_PACKET_CARRY,
                                .path = contact->path,
                                .echo = contact->theirs,
                                .messages = gs_slice_make(contact->outbox.bytes, contact->outbox.length)};
-    const int error = contact->outbox.failed != 0 ? GS_ENOMEM : gs_contact_post(core, contact, &packet, update);
+    gs_contact_post(core, contact, &packet, update);
     gs_buffer_close(&contact->outbox);
-    return error;
 }
 
-int gs_relay_send(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
-                  struct gs_update *update) {
+void gs_relay_send(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
+                   struct gs_update *update) {
     if (!peer->is_relayed) {
-        return gs_update_send_in(update, peer->id, lane, message);
+        gs_update_send_in(update, peer->id, lane, message);
+        return;
     }
     struct gs_contact *contact = (struct gs_contact *)peer;
-    const int error = message->failed;
     GS_ASSERT(contact->is_open && message->length < GS_PACKET_MESSAGES_MAX - 2 * OUTBOX_BYTES);
     gs_write_bin(&contact->outbox, message->bytes, message->length);
     gs_buffer_close(message);
-    const bool is_full = contact->outbox.length >= OUTBOX_BYTES || contact->outbox.failed != 0;
-    return error == 0 && is_full ? gs_contact_flush(core, contact, update) : error;
+    const bool is_full = contact->outbox.length >= OUTBOX_BYTES;
+    if (is_full) {
+        gs_contact_flush(core, contact, update);
+    }
 }
 
 bool gs_relay_is_needed(const struct gs_core *core, const struct gs_peer_state *peer) {
     return !peer->is_relayed || !gs_relay_works(core, gs_members_link(core, &peer->key));
 }
 
-int gs_relay_ask(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
-                 struct gs_update *update) {
-    const int error = gs_relay_is_needed(core, peer) ? gs_relay_send(core, peer, lane, message, update) : 0;
+void gs_relay_ask(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
+                  struct gs_update *update) {
+    if (gs_relay_is_needed(core, peer)) {
+        gs_relay_send(core, peer, lane, message, update);
+    }
     gs_buffer_close(message);
     peer->is_ping_due = true;
-    return error;
 }

@@ -10,7 +10,7 @@
  * seconds. It may be lost, so requests are repeated. To relay another kind of message, list it in take_relayed
  * (sync.c).
  *
- * Functions that return an int return 0 or GS_ENOMEM. Pointers to peers are valid until the end of the step. */
+ * Pointers to peers are valid until the end of the step. */
 #ifndef GS_NODE_CORE_PEERS_RELAY_H
 #define GS_NODE_CORE_PEERS_RELAY_H
 
@@ -21,6 +21,8 @@
 struct gs_peer_state *gs_relay_peer(const struct gs_core *core, const gs_public_key *key);
 /* True if the member's messages arrive, over any path. */
 bool gs_relay_reaches(const struct gs_core *core, const gs_public_key *key);
+/* True unless the link or path is silent, or its response to a ping is overdue. `peer` may be NULL. */
+bool gs_relay_works(const struct gs_core *core, const struct gs_peer_state *peer);
 /* Returns the monotonic time until which a request should wait for a path to a member whose link has just failed. It is
  * in the past otherwise. */
 uint64_t gs_relay_search_end(const struct gs_core *core, const gs_public_key *key);
@@ -34,12 +36,12 @@ struct gs_peer_state *gs_relay_find(const struct gs_core *core, gs_peer id);
 uint64_t gs_relay_sent_after(const struct gs_peer_state *peer, const gs_origin *origin);
 
 /* Sends a message to a link or a relayed peer. Takes the buffer's contents, even on failure. */
-int gs_relay_send(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
-                  struct gs_update *update);
+void gs_relay_send(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
+                   struct gs_update *update);
 /* Like gs_relay_send, for a request. A ping follows if there can be another path, so that a silent failure is noticed
  * within the request's time. Sends nothing to a relayed peer whose link works. */
-int gs_relay_ask(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
-                 struct gs_update *update);
+void gs_relay_ask(struct gs_core *core, struct gs_peer_state *peer, enum gs_lane lane, struct gs_buffer *message,
+                  struct gs_update *update);
 /* Frees what this module holds for a member. */
 void gs_relay_forget(struct gs_core *core, struct gs_member_entry *entry);
 

@@ -1,6 +1,6 @@
 /* Dissemination, pull-shaped: a peer's version vector says what it lacks, and the log is the buffer. Our own new
- * batches are pushed at once to every peer that has what comes before them; everything else (third-party origins, gaps,
- * long absence) is pulled. A peer that is slow or gone costs no memory. */
+ * batches are pushed to every peer that has what comes before them (push.h); everything else (third-party origins,
+ * gaps, long absence) is pulled. A peer that is slow or gone costs no memory. */
 #include "node/core/peers/sync.h"
 #include "gossip/snapshot.h"
 #include "node/base/rng.h"
@@ -13,7 +13,6 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_point.h"
 #include "node/core/forks/forks.h"
-#include "node/core/forks/lost_copies.h"
 #include "node/core/forks/old_deps.h"
 #include "node/core/home/home.h"
 #include "node/core/home/laggards.h"
@@ -23,6 +22,7 @@
 #include "node/core/jobs/jobs.h"
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
+#include "node/core/lost/lost_copies.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/credit.h"
@@ -33,6 +33,7 @@
 #include "node/core/peers/paths.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
+#include "node/core/peers/push.h"
 #include "node/core/peers/relay.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/remote.h"
@@ -75,7 +76,8 @@ static int update_known(const struct gs_core *core, struct gs_peer_state *peer, 
                         bool asks) {
     struct gs_vector known = {0};
     bool old = base_is_old(core, peer);
-    int error = gs_vector_copy(&known, told);
+    gs_vector_copy(&known, told);
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < peer->known.count; i++) {
         const struct gs_head *head = &peer->known.heads[i];
         uint64_t now = gs_vector_seq(told, &head->origin);
@@ -86,26 +88,24 @@ static int update_known(const struct gs_core *core, struct gs_peer_state *peer, 
             error = gs_vector_set(&known, head);
         }
     }
-    if (error == 0) {
-        error = gs_vector_copy(&peer->told, told);
-    }
     if (error != 0) {
         gs_vector_close(&known);
         return error;
     }
+    gs_vector_copy(&peer->told, told);
     gs_vector_close(&peer->known);
     peer->known = known;
     return 0;
 }
 
-static int renew_base(const struct gs_core *core, struct gs_peer_state *peer) {
+static void renew_base(const struct gs_core *core, struct gs_peer_state *peer) {
     if (peer->heard && !base_is_old(core, peer)) {
-        return 0;
+        return;
     }
     peer->heard = true;
     peer->base_mono_ms = core->mono_ms;
-    int error = gs_vector_copy(&peer->base_told, &peer->told);
-    return error != 0 ? error : gs_vector_copy(&peer->base_stored, &core->log.stored);
+    gs_vector_copy(&peer->base_told, &peer->told);
+    gs_vector_copy(&peer->base_stored, &core->log.stored);
 }
 
 static bool is_fed(const struct gs_core *core, const struct gs_peer_state *peer, const gs_origin *origin) {
@@ -118,7 +118,8 @@ static bool is_fed(const struct gs_core *core, const struct gs_peer_state *peer,
 static int leave_out(const struct gs_core *core, const struct gs_peer_state *peer, bool urgent,
                      struct gs_vector *ret_have) {
     uint64_t interval = core->config.sync_interval_ms;
-    int error = gs_vector_copy(ret_have, &peer->known);
+    gs_vector_copy(ret_have, &peer->known);
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < peer->spared_count; i++) {
         const struct gs_head *head = gs_vector_find(&core->log.stored, &peer->spared[i].origin);
         error = head != NULL ? gs_vector_set(ret_have, head) : 0;
@@ -145,7 +146,7 @@ static int read_log_for(struct gs_core *core, struct gs_peer_state *peer, bool u
     if (error == 0 && !peer->reading && !gs_vector_covers(&have, &core->log.stored)) {
         peer->reading = true;
         peer->reading_urgent = urgent;
-        error = gs_update_log_read(update, peer->id, &have);
+        gs_update_log_read(update, peer->id, &have);
     }
     gs_vector_close(&have);
     *ret_reading = peer->reading;
@@ -173,7 +174,8 @@ static int answer_pull(struct gs_core *core, struct gs_peer_state *peer, bool ur
     }
     struct gs_buffer message = {0};
     gs_message_write_batches(lacks ? GS_BATCHES_GONE : GS_BATCHES_LAST, 0, (struct gs_slice){0}, &message);
-    return gs_update_send_in(update, peer->id, GS_LANE_BULK, &message);
+    gs_update_send_in(update, peer->id, GS_LANE_BULK, &message);
+    return 0;
 }
 
 /* A peer that is empty, far behind or out of credit sets its own pace by pulling. */
@@ -233,16 +235,17 @@ static int show_other_end(struct gs_core *core, struct gs_peer_state *peer, stru
         }
         struct gs_vector have = {0};
         struct gs_head before = {.origin = told->origin, .seq = told->seq - 1};
-        int error = gs_vector_copy(&have, &core->log.stored);
-        if (error == 0 && before.seq > 0) {
+        gs_vector_copy(&have, &core->log.stored);
+        int error = 0;
+        if (before.seq > 0) {
             error = gs_vector_set(&have, &before);
-        } else if (error == 0) {
+        } else {
             gs_vector_remove(&have, &told->origin);
         }
         if (error == 0) {
             peer->reading = true;
             peer->reading_urgent = false;
-            error = gs_update_log_read(update, peer->id, &have);
+            gs_update_log_read(update, peer->id, &have);
         }
         gs_vector_close(&have);
         if (error != 0) {
@@ -260,9 +263,9 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
     message->spared = NULL;
     int error = update_known(core, peer, &message->vector, message->want != GS_VECTOR_TELL);
     if (error == 0) {
-        error = gs_bootstrap_consider(core, peer, update);
+        gs_bootstrap_consider(core, peer, update);
+        gs_catch_up_note_vector(core, peer);
     }
-    error = error != 0 ? error : gs_catch_up_note_vector(core, peer);
     if (error == 0 && message->want != GS_VECTOR_TELL) {
         gs_credit_begin(peer);
         error = answer_pull(core, peer, message->want == GS_VECTOR_URGENT, update);
@@ -270,7 +273,7 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
     gs_joining_note_vector(core, peer);
     gs_waits_wake(core);
     if (error == 0) {
-        error = renew_base(core, peer);
+        renew_base(core, peer);
     }
     /* This vector vouches for the batches of the answer, which follow when the log has been read. */
     if (error == 0 && message->want != GS_VECTOR_TELL && gs_untrusted_is_any_owed(core, peer)) {
@@ -280,7 +283,7 @@ static int receive_vector(struct gs_core *core, struct gs_peer_state *peer, stru
         error = show_other_end(core, peer, update);
     }
     if (error == 0) {
-        error = gs_forks_tell(core, peer, update);
+        gs_forks_tell(core, peer, update);
     }
     if (error == 0 && has_news(core, &message->vector)) {
         error = gs_sync_pull(core, peer, false, update);
@@ -338,10 +341,7 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
         peer->pull_mono_ms = core->mono_ms;
     }
     if (peer->has_lost) {
-        int error = gs_bootstrap_consider(core, peer, update);
-        if (error != 0) {
-            return error;
-        }
+        gs_bootstrap_consider(core, peer, update);
     }
     if (gs_bootstrap_is_active(core)) {
         /* They come with the log, after the snapshot. Credit for them would make the peer send all of it now. */
@@ -350,7 +350,8 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
         return 0;
     }
     pace(core, message);
-    int error = gs_vouch(core, message->records, message->record_count, &arrivals);
+    gs_vouch(core, message->records, message->record_count, &arrivals);
+    int error = 0;
     for (uint32_t i = 0; error == 0 && update->drop_count == 0 && i < message->record_count; i++) {
         error = gs_remote_record(core, peer, &arrivals[i], update);
         if (error == 0 && update->drop_count == 0) {
@@ -360,18 +361,20 @@ static int receive_batches(struct gs_core *core, struct gs_peer_state *peer, con
     }
     free(arrivals);
     bool stored = gs_group_is_empty(core) && !core->log.in_flight; /* there was nothing new in it */
-    return error == 0 && stored ? gs_credit_pay(core, update) : error;
+    if (error == 0 && stored) {
+        gs_credit_pay(core, update);
+    }
+    return error;
 }
 
 /* A peer sends its levels or a ping before any version vector, so a rejected one exchanges no events. */
-static int receive_heartbeat(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                             struct gs_update *update) {
-    const int error = gs_links_hear(core, peer, message, update);
+static void receive_heartbeat(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                              struct gs_update *update) {
+    gs_links_hear(core, peer, message, update);
     if (gs_admission_rejects(core, peer)) {
         end_transfers(core, peer->id);
         gs_links_reject(core, peer);
     }
-    return error;
 }
 
 static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_message *message,
@@ -383,9 +386,11 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         return receive_batches(core, peer, message, update);
     case GS_MESSAGE_LEVELS:
     case GS_MESSAGE_PING:
-        return receive_heartbeat(core, peer, message, update);
+        receive_heartbeat(core, peer, message, update);
+        return 0;
     case GS_MESSAGE_STATEMENT:
-        return gs_instances_statement(core, peer, &message->statement, update);
+        gs_instances_statement(core, peer, &message->statement, update);
+        return 0;
     case GS_MESSAGE_FORK:
         return gs_forks_message(core, peer, message, update);
     case GS_MESSAGE_FORK_ASK:
@@ -411,28 +416,33 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_RIGHTS:
         return gs_rights_asked(core, peer, &message->ask.rights);
     case GS_MESSAGE_STORED:
-        return gs_elsewhere_message(core, peer, &message->ask.stored, update);
+        gs_elsewhere_message(core, peer, &message->ask.stored, update);
+        return 0;
     case GS_MESSAGE_HOME:
         return gs_home_asked(core, peer, &message->ask.home);
     case GS_MESSAGE_DECLINED:
         gs_laggard_note_declined(core, &message->ask.home);
         break;
     case GS_MESSAGE_OWNED:
-        return gs_homes_told(core, &message->ask.owned);
+        gs_homes_told(core, &message->ask.owned);
+        return 0;
     case GS_MESSAGE_HEAD:
         return gs_home_head_word(core, peer, &message->ask.head, update);
     case GS_MESSAGE_VOLATILE:
-        return gs_volatile_message(core, peer, message, update);
+        gs_volatile_message(core, peer, message, update);
+        return 0;
     case GS_MESSAGE_PROBE_ANSWER:
         return gs_probes_answered(core, peer, message, update);
     case GS_MESSAGE_LEASE:
-        return gs_failure_take_notice(core, peer, &message->ask.lease)
-                   ? 0
-                   : gs_peer_lease_message(core, peer, &message->ask.lease, update);
+        if (!gs_failure_take_notice(core, peer, &message->ask.lease)) {
+            gs_peer_lease_message(core, peer, &message->ask.lease, update);
+        }
+        return 0;
     case GS_MESSAGE_LOST:
         return gs_lost_copies_receive(core, peer->id, message->lost, update);
     case GS_MESSAGE_DISMISSAL:
-        return gs_dismissal_receive(core, peer, message, update);
+        gs_dismissal_receive(core, peer, message, update);
+        return 0;
     case GS_MESSAGE_PONG:
         peer->acked_mono_ms = core->mono_ms;
         peer->round_trip_ms = gs_clocks_round_trip(core, message->time_ms);
@@ -444,27 +454,27 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
 }
 
 /* A relayed peer does not pull, so it receives this node's version vector with each pong. */
-static int receive_relayed_ping(struct gs_core *core, struct gs_peer_state *peer, uint64_t time_ms,
-                                struct gs_update *update) {
+static void receive_relayed_ping(struct gs_core *core, struct gs_peer_state *peer, uint64_t time_ms,
+                                 struct gs_update *update) {
     struct gs_buffer vector = {0};
     struct gs_buffer pong = {0};
     gs_message_write_vector(&core->log.stored, GS_VECTOR_TELL, &vector);
-    if (gs_relay_send(core, peer, GS_LANE_CONTROL, &vector, update) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_relay_send(core, peer, GS_LANE_CONTROL, &vector, update);
     gs_message_write_ping(true, time_ms, &pong);
-    return gs_relay_send(core, peer, GS_LANE_CONTROL, &pong, update);
+    gs_relay_send(core, peer, GS_LANE_CONTROL, &pong, update);
 }
 
 static int take_relayed(struct gs_core *core, struct gs_peer_state *peer, struct gs_message *message,
                         struct gs_update *update) {
     switch (message->kind) {
     case GS_MESSAGE_PING:
-        return receive_relayed_ping(core, peer, message->time_ms, update);
+        receive_relayed_ping(core, peer, message->time_ms, update);
+        return 0;
     case GS_MESSAGE_VECTOR:
         peer->heard = true;
         gs_waits_wake(core);
-        return gs_vector_copy(&peer->told, &message->vector);
+        gs_vector_copy(&peer->told, &message->vector);
+        return 0;
     case GS_MESSAGE_PONG:
     case GS_MESSAGE_RIGHTS:
     case GS_MESSAGE_STORED:
@@ -482,7 +492,8 @@ static int receive_packet(struct gs_core *core, struct gs_peer_state *link, cons
                           struct gs_update *update) {
     struct gs_peer_state *sender = NULL;
     struct gs_reader reader;
-    int error = gs_paths_receive(core, link, packet, &sender, update);
+    gs_paths_receive(core, link, packet, &sender, update);
+    int error = 0;
     gs_reader_init(&reader, packet->messages.bytes, packet->messages.length);
     reader.nodes_left = GS_PACKET_MESSAGES_MAX;
     while (error == 0 && sender != NULL && reader.error == 0 && reader.at < reader.end) {
@@ -494,6 +505,11 @@ static int receive_packet(struct gs_core *core, struct gs_peer_state *link, cons
         gs_message_close(&message);
     }
     return error;
+}
+
+static bool may_ask_for_events(enum gs_message_kind kind) {
+    return kind != GS_MESSAGE_BATCHES && kind != GS_MESSAGE_PING && kind != GS_MESSAGE_PONG &&
+           kind != GS_MESSAGE_VOLATILE;
 }
 
 int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -509,12 +525,10 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
     }
     struct gs_message message = {0};
     int error = gs_message_decode(event->peer.message.bytes, event->peer.message.length, &message);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     if (error != 0 && error != GS_EVERSION) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     peer->heard_mono_ms = core->mono_ms;
     core->members->look_mono_ms = peer->doubted ? 0 : core->members->look_mono_ms;
@@ -522,7 +536,9 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
     if (message.kind == GS_MESSAGE_PACKET) {
         return receive_packet(core, peer, &message.packet, update); /* a packet owns no memory */
     }
-    error = error == 0 ? take(core, peer, &message, update) : 0; /* a newer version's: it does not count on an answer */
+    const bool is_known = error == 0; /* a newer version's does not count on an answer */
+    error = is_known && may_ask_for_events(message.kind) ? gs_push_flush(core, update) : 0;
+    error = is_known && error == 0 ? take(core, peer, &message, update) : error;
     gs_message_close(&message);
     return error;
 }
@@ -542,7 +558,8 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
         return gs_dismissal_log_read(core, event);
     }
     if ((event->log_read.peer & GS_CORE_RANGE_READ) != 0) {
-        return gs_ranges_log_read(core, event, update);
+        gs_ranges_log_read(core, event, update);
+        return 0;
     }
     struct gs_peer_state *peer = gs_peer_find(core, event->log_read.peer);
     if (peer == NULL) {
@@ -557,7 +574,9 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
     struct gs_arrival *sent = NULL;
     uint32_t count = 0;
     uint64_t own = 0;
-    int error = gs_vouch_cut(core, event->log_read.records, event->log_read.count, &records, &sent, &count);
+    int error = gs_push_flush(core, update); /* a run must not begin before the end of what the peer gets here */
+    error = error != 0 ? error
+                       : gs_vouch_cut(core, event->log_read.records, event->log_read.count, &records, &sent, &count);
     bool more = event->log_read.more && count > 0; /* what may not be sent is no reason to ask again */
     gs_message_write_batches(more ? GS_BATCHES_MORE : GS_BATCHES_LAST, count,
                              gs_slice_make(records.bytes, records.length), &message);
@@ -574,77 +593,32 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
         gs_buffer_close(&message);
         return error;
     }
-    error = gs_update_send_in(update, peer->id, GS_LANE_BULK, &message);
+    gs_update_send_in(update, peer->id, GS_LANE_BULK, &message);
     peer->bulk_own_seq = own > peer->bulk_own_seq ? own : peer->bulk_own_seq;
     /* What was committed meanwhile follows at once, until pushes can take over where the log ends. */
     bool behind = gs_vector_seq(&peer->known, &core->origins.self->origin) <
                   gs_vector_seq(&core->log.stored, &core->origins.self->origin);
-    if (error == 0 && more) {
+    if (more) {
         return gs_credit_spend(peer) ? answer_pull(core, peer, true, update) : 0;
     }
-    if (error == 0 && !event->log_read.more && behind) {
+    if (!event->log_read.more && behind) {
         bool reading = false;
         error = read_log_for(core, peer, peer->reading_urgent, &reading, update);
     }
     return error;
 }
 
-static bool spares(const struct gs_peer_state *peer, const gs_origin *origin) {
-    for (uint32_t i = 0; i < peer->spared_count; i++) {
-        if (gs_origin_equal(&peer->spared[i].origin, origin)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* A fresh batch passes the history that waits on the link, but not our own: it would come before what it continues. */
-static enum gs_lane push_lane(const struct gs_core *core, struct gs_peer_state *peer, uint64_t seq) {
-    if (gs_vector_seq(&peer->told, &core->origins.self->origin) >= peer->bulk_own_seq) {
-        return GS_LANE_FRESH;
-    }
-    peer->bulk_own_seq = seq;
-    return GS_LANE_BULK;
-}
-
-int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update) {
-    const struct gs_head *head = gs_vector_find(&group->heads, &core->origins.self->origin);
-    if (group->own_records.length > GS_RECORD_BYTES_MAX) {
-        return 0; /* several batches, more than a message holds: peers ask for them */
-    }
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        struct gs_peer_state *peer = &core->peers.list[i];
-        if (!peer->heard || spares(peer, &core->origins.self->origin) ||
-            gs_vector_seq(&peer->known, &core->origins.self->origin) + 1 != group->own_first_seq) {
-            continue;
-        }
-        struct gs_buffer message = {0};
-        gs_message_write_batches(GS_BATCHES_PUSH, group->own_count,
-                                 gs_slice_make(group->own_records.bytes, group->own_records.length), &message);
-        core->stats.push_bytes += message.length;
-        peer->traffic.events_out += group->own_last_seq - group->own_first_seq + 1;
-        int error = gs_update_send_in(update, peer->id, push_lane(core, peer, head->seq), &message);
-        if (error == 0) {
-            error = gs_vector_set(&peer->known, head);
-        }
-        if (error != 0) {
-            return error;
-        }
-    }
-    return 0;
-}
-
-static int age_vectors(struct gs_core *core) {
+static void age_vectors(struct gs_core *core) {
     struct gs_vector oldest = core->sync->aged;
     core->sync->aged = core->sync->young;
     core->sync->young = oldest;
-    return gs_vector_copy(&core->sync->young, &core->log.stored);
+    gs_vector_copy(&core->sync->young, &core->log.stored);
 }
 
 int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
     core->sync->ping_mono_ms = core->mono_ms + GS_PING_INTERVAL_MS;
-    int error = gs_links_tick(core, update);
-    error = error != 0 ? error : gs_late_tick(core, update);
+    gs_links_tick(core, update);
+    int error = gs_late_tick(core, update);
     if (error != 0 || core->mono_ms < core->sync->exchange_mono_ms) {
         return error;
     }
@@ -654,7 +628,7 @@ int gs_sync_tick(struct gs_core *core, struct gs_update *update) {
     if (core->peers.count == 0) {
         return 0;
     }
-    error = age_vectors(core);
+    age_vectors(core);
     /* The more peers there are, the more of them are asked: any two meet every few intervals. */
     for (uint32_t i = 0; error == 0 && i <= core->peers.count / PEERS_PER_EXCHANGE; i++) {
         error = gs_sync_pull(core, &core->peers.list[gs_rng_below(&core->rng, core->peers.count)], false, update);

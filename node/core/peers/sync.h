@@ -1,4 +1,4 @@
-/* Replication between peers: exchanges version vectors, and pushes and pulls batches. */
+/* Replication between peers: exchanges version vectors, and pulls batches. */
 #ifndef GS_NODE_CORE_PEERS_SYNC_H
 #define GS_NODE_CORE_PEERS_SYNC_H
 
@@ -18,8 +18,6 @@ int gs_sync_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_sync_deadline(const struct gs_core *core);
 /* Adds the outgoing messages in `update` to the peers' traffic statistics. */
 void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update);
-/* Pushes this node's batch of a stored commit to every peer that has the preceding events. */
-int gs_sync_push(struct gs_core *core, const struct gs_group *group, struct gs_update *update);
 /* Sends the newly stored events of other members to the peers for which this node is their relay (forward.h). */
 int gs_sync_feed(struct gs_core *core, struct gs_update *update);
 /* True while the rate limit of a sync job, or a backlog of received batches, forbids pulls and credit. */

@@ -14,6 +14,7 @@ bool gs_ack_is_needed(const struct gs_batch_head *head, const struct gs_event *e
 
 void gs_ack_note_replayed(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
     const struct gs_origin_state *origin = gs_registry_find(core, &head->origin);
+    GS_ASSERT(origin != NULL); /* replaying the batch has registered it */
     const bool is_own = memcmp(&origin->key, &core->config.keys.public_key, sizeof origin->key) == 0;
     core->ack->is_known = core->ack->is_known || is_own || core->log.position == 0;
     core->ack->was_due = !is_own && (core->ack->was_due || gs_ack_is_needed(head, events));

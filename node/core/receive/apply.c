@@ -113,14 +113,15 @@ int gs_events_admit(struct gs_core *core, const struct gs_origin_state *origin, 
 }
 
 /* `first` is the entry of an earlier event with the same key, or NULL. */
-static int note_key(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
-                    const struct gs_idempotency_entry *first, const uint64_t *versions) {
+static void note_key(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
+                     const struct gs_idempotency_entry *first, const uint64_t *versions) {
     const bool is_same = first != NULL && gs_new_id_same_request(event, first->request);
-    const int error = first != NULL ? gs_ledger_duplicate(core, &head->origin, event, first, is_same) : 0;
-    if (error != 0 || (first != NULL && !gs_duplicates_notice(core, &head->origin, event, first))) {
-        return error;
+    if (first != NULL) {
+        gs_ledger_duplicate(core, &head->origin, event, first, is_same);
     }
-    return gs_idempotency_add(core, event, &head->origin, versions);
+    if (first == NULL || gs_duplicates_notice(core, &head->origin, event, first)) {
+        gs_idempotency_add(core, event, &head->origin, versions);
+    }
 }
 
 static int apply_event(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *event,
@@ -145,34 +146,27 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
         /* A PUT or DELETE may have had a Base-Version, and then conflicts with earlier writes of its own origin. */
         bool may_have_base =
             gs_slice_is(event->event_type, "state.put") || gs_slice_is(event->event_type, "state.delete");
-        error = gs_ledger_meet(core, cell, &change->delta, may_have_base && cell->version > 1);
-        if (error != 0) {
-            return error;
-        }
+        gs_ledger_meet(core, cell, &change->delta, may_have_base && cell->version > 1);
         gs_cell_recount(core, cell); /* the search for conflicts unpacks fields */
         if (cell->warm->counted_bytes > written_bytes) {
             gs_backpressure_charge(core, cell->warm->counted_bytes - written_bytes);
         }
         versions[i] = cell->version;
     }
-    if (gs_closing_apply(core, &head->origin, event) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_closing_apply(core, &head->origin, event);
     if (!event->idempotency.present) {
         return 0;
     }
     struct gs_arena arena = {0};
     const struct gs_idempotency_entry *first = gs_idempotency_find(core, &event->idempotency);
     first = first == NULL && may_cross ? gs_idempotency_find_stored(core, &event->idempotency, &arena) : first;
-    const int error = note_key(core, head, event, first, versions);
+    note_key(core, head, event, first, versions);
     gs_arena_close(&arena);
-    return error;
+    return 0;
 }
 
 int gs_events_apply(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
-    if (gs_witness_note(core, gs_registry_find(core, &head->origin), head) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_witness_note(core, gs_registry_find(core, &head->origin), head);
     const bool may_cross = gs_idempotency_may_cross(core, head);
     for (uint32_t i = 0; i < head->count; i++) {
         int error = apply_event(core, head, &events[i], may_cross);

@@ -70,8 +70,8 @@ static void drop_after(struct gs_core *core, struct gs_origin_state *origin, uin
     }
 }
 
-int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
-                  struct gs_slice record) {
+void gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
+                   struct gs_slice record) {
     struct gs_waiting **link = &origin->waiting;
     if (origin->waiting != NULL && origin->waiting_last->first_seq < head->first_seq) {
         link = &origin->waiting_last->next; /* as a rule they come in order */
@@ -85,19 +85,16 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     if (*link != NULL && (*link)->first_seq == head->first_seq) {
         origin->waiting->finger = *link;
         core->stats.batches_duplicate++;
-        return 0;
+        return;
     }
     size_t size = sizeof **link + record.length;
     if (*link != NULL && !has_room(core, origin, size)) {
         drop_after(core, origin, head->first_seq);
     }
     if (!has_room(core, origin, size)) {
-        return 0;
+        return;
     }
     struct gs_waiting *waiting = malloc(sizeof *waiting + record.length);
-    if (waiting == NULL) {
-        return 0; /* as if there were no room */
-    }
     waiting->first_seq = head->first_seq;
     waiting->last_seq = gs_batch_last_seq(head);
     waiting->length = record.length;
@@ -112,7 +109,6 @@ int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const st
     origin->waiting_last = waiting->next == NULL ? waiting : origin->waiting_last;
     core->stats.causal_bytes += size;
     origin->waiting_bytes += size;
-    return 0;
 }
 
 void gs_causal_note_delay(const struct gs_core *core, struct gs_origin_state *origin) {

@@ -29,9 +29,9 @@ struct gs_waiting {
 };
 
 /* Queues a verified batch until its dependencies are applied. If the queue is full, the origin's later batches are
- * dropped, and if that is not enough or memory runs out, so is this one. Dropped batches are requested again later. */
-int gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
-                  struct gs_slice record);
+ * dropped, and if that is not enough, so is this one. Dropped batches are requested again later. */
+void gs_causal_put(struct gs_core *core, struct gs_origin_state *origin, const struct gs_batch_head *head,
+                   struct gs_slice record);
 /* Applies the queued batches whose dependencies are now applied. */
 int gs_causal_drain(struct gs_core *core);
 /* Applies the queued batches that are now ready. Call when loading evicted aggregates from the store has succeeded or

@@ -55,13 +55,11 @@ bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash) {
         return false;
     }
     struct gs_buffer value = {0};
-    bool released = false;
-    if (gs_aggregate_write_value(cell->aggregate, &value) == 0) {
-        struct gs_slice flag = gs_map_get(gs_slice_make(value.bytes, value.length), "released");
-        struct gs_reader reader;
-        gs_reader_init(&reader, flag.bytes, flag.length);
-        released = gs_value_kind(flag) == GS_KIND_BOOL && gs_read_bool(&reader);
-    }
+    gs_aggregate_write_value(cell->aggregate, &value);
+    struct gs_slice flag = gs_map_get(gs_slice_make(value.bytes, value.length), "released");
+    struct gs_reader reader;
+    gs_reader_init(&reader, flag.bytes, flag.length);
+    bool released = gs_value_kind(flag) == GS_KIND_BOOL && gs_read_bool(&reader);
     gs_buffer_close(&value);
     return released;
 }
@@ -81,9 +79,6 @@ const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *
 
 static struct gs_held *new_held(const struct gs_batch_head *head, struct gs_slice record, int reason, uint64_t now_ms) {
     struct gs_held *held = malloc(sizeof *held + record.length);
-    if (held == NULL) {
-        return NULL;
-    }
     *held = (struct gs_held){
         .origin = head->origin,
         .first_seq = head->first_seq,
@@ -111,7 +106,7 @@ static struct gs_held **add(struct gs_core *core, struct gs_held *held) {
 }
 
 /* [version, reason, held, record] */
-static int keep_note(struct gs_core *core, const struct gs_held *held) {
+static void keep_note(struct gs_core *core, const struct gs_held *held) {
     char name[GS_NOTE_NAME_MAX + 1];
     struct gs_buffer bytes = {0};
     make_note_name(held, name);
@@ -120,63 +115,56 @@ static int keep_note(struct gs_core *core, const struct gs_held *held) {
     gs_write_int(&bytes, held->reason);
     gs_write_uint(&bytes, held->held_ms);
     gs_write_bin(&bytes, held->record, held->length);
-    return gs_update_note(&core->later, name, &bytes);
+    gs_update_note(&core->later, name, &bytes);
 }
 
 /* Replaces the batch at `*link` if it has erased data. */
-static int strip(struct gs_core *core, struct gs_held **link, bool *ret_changed) {
+static void strip(struct gs_core *core, struct gs_held **link, bool *ret_changed) {
     struct gs_held *old = *link;
     struct gs_buffer record = {0};
-    int error = gs_strip_with_subjects(core, gs_slice_make(old->record, old->length), &record, ret_changed);
-    if (error == 0 && *ret_changed) {
+    gs_strip_with_subjects(core, gs_slice_make(old->record, old->length), &record, ret_changed);
+    if (*ret_changed) {
         struct gs_held *held = malloc(sizeof *held + record.length);
-        error = held == NULL ? GS_ENOMEM : 0;
-        if (held != NULL) {
-            *held = *old;
-            held->length = record.length;
-            memcpy(held->record, record.bytes, record.length);
-            core->quarantine->bytes = core->quarantine->bytes - old->length + held->length;
-            *link = held;
-            free(old);
-        }
+        *held = *old;
+        held->length = record.length;
+        memcpy(held->record, record.bytes, record.length);
+        core->quarantine->bytes = core->quarantine->bytes - old->length + held->length;
+        *link = held;
+        free(old);
     }
     gs_buffer_close(&record);
-    return error;
 }
 
-int gs_held_strip(struct gs_core *core) {
-    int error = 0;
-    for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0; link = &(*link)->next) {
+void gs_held_strip(struct gs_core *core) {
+    for (struct gs_held **link = &core->quarantine->oldest; *link != NULL; link = &(*link)->next) {
         bool changed = false;
-        error = strip(core, link, &changed);
-        error = error == 0 && changed ? keep_note(core, *link) : error;
+        strip(core, link, &changed);
+        if (changed) {
+            keep_note(core, *link);
+        }
     }
-    return error;
 }
 
-int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason) {
+void gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason) {
     const struct gs_held *known = gs_held_find(core, &head->origin);
     if (known != NULL && known->first_seq == head->first_seq) {
         core->stats.batches_duplicate++;
-        return 0;
+        return;
     }
     core->stats.batches_held++;
     if (core->stats.held >= GS_CORE_HELD_MAX ||
         core->quarantine->bytes + sizeof *known + record.length > GS_CORE_HELD_BYTES_MAX) {
-        return 0; /* it is met again when there is room */
+        return; /* it is met again when there is room */
     }
     struct gs_held *held = new_held(head, record, reason, core->now_ms);
-    if (held == NULL) {
-        return 0;
-    }
     held->rights_moves = core->quarantine->rights_moves;
     struct gs_held **link = add(core, held);
     bool changed = false;
-    int error = strip(core, link, &changed);
-    return error != 0 ? error : keep_note(core, *link);
+    strip(core, link, &changed);
+    keep_note(core, *link);
 }
 
-int gs_held_remove(struct gs_core *core, struct gs_held **link) {
+void gs_held_remove(struct gs_core *core, struct gs_held **link) {
     GS_ASSERT(*link != NULL);
     struct gs_held *held = *link;
     char name[GS_NOTE_NAME_MAX + 1];
@@ -186,7 +174,7 @@ int gs_held_remove(struct gs_core *core, struct gs_held **link) {
     core->stats.held--;
     core->quarantine->bytes -= sizeof *held + held->length;
     free(held);
-    return gs_update_note(&core->later, name, &nothing);
+    gs_update_note(&core->later, name, &nothing);
 }
 
 bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head) {
@@ -216,12 +204,13 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     int error = is_usable ? gs_registry_resolve(core, &head, &origin) : GS_EFORMAT;
     error = error != 0 ? error : gs_batch_verify(&head, &origin->key);
     if (error != 0) { /* Whoever has the batch sends it again. No erasure would reach a note that stayed. */
-        return error == GS_ENOMEM ? error : gs_update_note(&core->later, name, &(struct gs_buffer){0});
+        if (error == GS_ENOMEM) {
+            return error;
+        }
+        gs_update_note(&core->later, name, &(struct gs_buffer){0});
+        return 0;
     }
     struct gs_held *held = new_held(&head, encoded, (int)reason, held_ms);
-    if (held == NULL) {
-        return GS_ENOMEM;
-    }
     (void)add(core, held);
     return 0;
 }
@@ -246,17 +235,15 @@ static bool is_premature_closing(const struct gs_core *core, const struct gs_hel
            !gs_causal_ready(core, &head);
 }
 
-int gs_held_start(struct gs_core *core) {
-    int error = 0;
+void gs_held_start(struct gs_core *core) {
     gs_held_revalidate(core);
-    for (struct gs_held **link = &core->quarantine->oldest; *link != NULL && error == 0;) {
+    for (struct gs_held **link = &core->quarantine->oldest; *link != NULL;) {
         if (((*link)->reason == GS_EENDED && !has_ended(core, *link)) || is_premature_closing(core, *link)) {
-            error = gs_held_remove(core, link); /* whoever has the batch sends it again */
+            gs_held_remove(core, link); /* whoever has the batch sends it again */
         } else {
             link = &(*link)->next;
         }
     }
-    return error;
 }
 
 void gs_held_close(struct gs_core *core) {

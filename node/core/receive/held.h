@@ -30,17 +30,16 @@ struct gs_held {
 };
 
 /* Quarantines a verified batch that is next in order, with the reason why it was not applied. */
-int gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason);
+void gs_held_put(struct gs_core *core, const struct gs_batch_head *head, struct gs_slice record, int reason);
 /* Returns the origin's quarantined batch if it is the next one to apply, and otherwise NULL. */
 const struct gs_held *gs_held_find(const struct gs_core *core, const gs_origin *origin);
 /* True if the quarantined batch directly follows the last applied event of its origin. It may not if the local log has
  * lost its newest records, which must then be fetched first. */
 bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held);
-/* Removes the batch at `*link` from the quarantine list, frees it, and deletes its stored copy. Returns 0 or
- * GS_ENOMEM. */
-int gs_held_remove(struct gs_core *core, struct gs_held **link);
-/* Removes erased data (state/strip.h) from all quarantined batches and from their notes. Returns 0 or GS_ENOMEM. */
-int gs_held_strip(struct gs_core *core);
+/* Removes the batch at `*link` from the quarantine list, frees it, and deletes its stored copy. */
+void gs_held_remove(struct gs_core *core, struct gs_held **link);
+/* Removes erased data (state/strip.h) from all quarantined batches and from their notes. */
+void gs_held_strip(struct gs_core *core);
 /* Parses the batch head of an encoded record. False if the record is malformed. */
 bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
 /* Retries the quarantined batches that may have become valid, or that an operator has released. Discards obsolete
@@ -59,10 +58,10 @@ bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash);
 int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Call after recovery. Drops the batches that were quarantined because their origin was closed, if a fork resolution
  * has since undone that closing, and closings whose dependencies the log lacks. Peers then send them again. Also calls
- * gs_held_revalidate. Returns 0 or GS_ENOMEM. */
-int gs_held_start(struct gs_core *core);
+ * gs_held_revalidate. */
+void gs_held_start(struct gs_core *core);
 void gs_held_close(struct gs_core *core);
-int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* Records whether the commit that was just stored may release a quarantined batch. */
 void gs_quarantine_note_commit(struct gs_core *core, bool has_release);

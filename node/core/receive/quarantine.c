@@ -64,9 +64,6 @@ static void report_items(struct gs_report *report, struct gs_slice wanted, struc
         capacity++;
     }
     result->items = gs_report_array(report, all ? capacity : 1, sizeof *result->items);
-    if (result->items == NULL) {
-        return;
-    }
     for (const struct gs_held *held = core->quarantine->oldest; held != NULL; held = held->next) {
         if (all || gs_slice_is(wanted, held->id)) {
             result->items[result->count++] = report_batch(report, held);
@@ -90,13 +87,13 @@ static void report_items(struct gs_report *report, struct gs_slice wanted, struc
     }
 }
 
-int gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_quarantine_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_QUARANTINE);
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_quarantine_result *result = &command->result.quarantine;
     *result = (struct gs_quarantine_result){0};
     report_items(&report, command->request.quarantine.id, result);
     bool is_missing = command->request.quarantine.id.length > 0 && result->count == 0;
-    command->error = report.error == 0 && is_missing ? GS_ENOTFOUND : report.error;
-    return gs_update_answer(update, command);
+    command->error = is_missing ? GS_ENOTFOUND : 0;
+    gs_update_answer(update, command);
 }

@@ -30,9 +30,9 @@
 
 /* A batch that its origin's key does not vouch for, or that does not continue the chain: the link that brought it loses
  * its good name, and the batch is fetched elsewhere. */
-static int refuse(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static void refuse(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     core->stats.batches_refused++;
-    return gs_update_drop(update, peer->id);
+    gs_update_drop(update, peer->id);
 }
 
 /* The batch as far as our own log goes: 0 to go on, GS_EBUSY if it is there already, GS_EGAP, GS_ECHAIN: it contradicts
@@ -62,7 +62,7 @@ static int attach(const struct gs_core *core, const struct gs_batch_head *head, 
                   struct gs_event *events) {
     int error = gs_record_attach(record, events, head->count);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : GS_ESIGNATURE;
+        return GS_ESIGNATURE;
     }
     return gs_removals_verify(core->config.trust, head, events);
 }
@@ -94,8 +94,8 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     if (error == 0 && !gs_events_are_readable(events, head->count)) {
         error = GS_EFORMAT;
     }
-    if (error == 0 && !gs_cold_has_events(core, events, head->count, &error)) {
-        error = error != 0 ? error : GS_EGAP;
+    if (error == 0 && !gs_cold_has_events(core, events, head->count)) {
+        error = GS_EGAP;
     }
     if (error == 0) {
         error = gs_expiry_precede(core, head, events);
@@ -109,9 +109,13 @@ static int apply_record(struct gs_core *core, struct gs_origin_state *origin, co
     if (error == 0) {
         error = gs_group_keep_order(core, events, head->count) == 0 ? gs_events_apply(core, head, events) : GS_ENOMEM;
         error = error == 0 ? gs_registry_advance(core, origin, head) : GS_ENOMEM;
-        error = error == 0 ? gs_group_add_remote(core, bytes) : error;
+        if (error == 0) {
+            gs_group_add_remote(core, bytes);
+        }
         gs_vouch_applied(core, origin, checked);
-        error = error == 0 ? gs_decisions_note(core, head, events) : error;
+        if (error == 0) {
+            gs_decisions_note(core, head, events);
+        }
         core->stats.events_remote += head->count;
         if (gs_ack_is_needed(head, events) && !core->ack->due) {
             gs_ack_schedule(core, core->config.ack_interval_ms);
@@ -172,7 +176,7 @@ static int check_detached(const struct gs_core *core, const struct gs_batch_head
     int error = gs_batch_decode(head, &arena, &events);
     if (error == 0) {
         error = attach(core, head, record, events);
-    } else if (error != GS_ENOMEM) {
+    } else {
         error = 0; /* its origin's fault: it is held when its turn comes */
     }
     gs_arena_close(&arena);
@@ -192,13 +196,16 @@ static int wait_for_turn(struct gs_core *core, struct gs_peer_state *peer, struc
                          const struct gs_arrival *arrival, struct gs_update *update) {
     int error = check_detached(core, &arrival->head, &arrival->record);
     if (error == GS_ESIGNATURE) {
-        return refuse(core, peer, update);
+        refuse(core, peer, update);
+        return 0;
     }
     if (error == GS_EUNTRUSTED) {
         gs_untrusted_note(core, peer, &arrival->head);
         return 0;
     }
-    error = error != 0 ? error : gs_causal_put(core, origin, &arrival->head, arrival->bytes);
+    if (error == 0) {
+        gs_causal_put(core, origin, &arrival->head, arrival->bytes);
+    }
     return error != 0 ? error : gs_late_wait(core, peer, &arrival->head, update);
 }
 
@@ -213,18 +220,23 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_orig
         return error;
     }
     if (error == GS_ESIGNATURE) {
-        return refuse(core, peer, update); /* the detached data is not the one that was signed */
+        refuse(core, peer, update); /* the detached data is not the one that was signed */
+        return 0;
     }
     if (error == GS_EUNTRUSTED) {
         gs_untrusted_note(core, peer, &arrival->head); /* the batch is requested again */
         return 0;
     }
     if (error == GS_EGAP) {
-        error = gs_causal_put(core, origin, &arrival->head, arrival->bytes);
+        gs_causal_put(core, origin, &arrival->head, arrival->bytes);
         gs_causal_note_delay(core, origin);
-        return error;
+        return 0;
     }
-    return error != 0 ? gs_held_put(core, &arrival->head, arrival->bytes, error) : gs_causal_drain(core);
+    if (error == 0) {
+        return gs_causal_drain(core);
+    }
+    gs_held_put(core, &arrival->head, arrival->bytes, error);
+    return 0;
 }
 
 /* True if nothing of the origin is taken for now: it has forked, or an earlier batch of it is held. */
@@ -253,7 +265,8 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
         return error;
     }
     if (error != 0 && error != GS_EGAP && error != GS_ECHAIN) {
-        return refuse(core, peer, update);
+        refuse(core, peer, update);
+        return 0;
     }
     int failed = meet_own_past(core, &arrival->head, error);
     failed = failed != 0 ? failed : meet_namesake(core, origin);
@@ -268,7 +281,10 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
     }
     int closing = gs_closing_takes(core, &arrival->head);
     if (closing != 0) {
-        return closing == GS_EENDED && error == 0 ? gs_held_put(core, &arrival->head, arrival->bytes, closing) : 0;
+        if (closing == GS_EENDED && error == 0) {
+            gs_held_put(core, &arrival->head, arrival->bytes, closing);
+        }
+        return 0;
     }
     if (core->log.open.records.length > OPEN_BYTES_MAX) {
         return 0; /* as if it were still on its way */
@@ -312,7 +328,8 @@ int gs_remote_apply_waiting(struct gs_core *core, struct gs_origin_state *origin
         core->stats.batches_refused++;
         return GS_ECHAIN;
     }
-    return gs_held_put(core, &head, bytes, error);
+    gs_held_put(core, &head, bytes, error);
+    return 0;
 }
 
 int gs_remote_apply_held(struct gs_core *core, struct gs_origin_state *origin, const struct gs_held *held) {

@@ -137,13 +137,10 @@ int gs_held_retry(struct gs_core *core) {
             return error;
         }
         if (error == 0) {
-            error = gs_held_remove(core, link);
+            gs_held_remove(core, link);
         } else {
             link = &held->next;
             error = 0;
-        }
-        if (error != 0) {
-            return error;
         }
     }
     core->quarantine->look_at_releases = core->quarantine->look_at_releases && waits;

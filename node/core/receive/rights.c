@@ -109,9 +109,6 @@ int gs_rights_check(const struct gs_core *core, const struct gs_batch_head *head
         return 0;
     }
     struct claim *claims = calloc(count, sizeof *claims + sizeof(const struct gs_delta *));
-    if (claims == NULL) {
-        return GS_ENOMEM;
-    }
     uint32_t found = 0;
     for (uint32_t i = 0; i < head->count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {

@@ -83,16 +83,11 @@ static uint32_t *find_tail(const struct tails *tails, const struct gs_arrival *a
     return NULL;
 }
 
-int gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_t count,
-             struct gs_arrival **ret_arrivals) {
+void gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_t count,
+              struct gs_arrival **ret_arrivals) {
     struct gs_arrival *arrivals = calloc(count + 1, sizeof *arrivals);
     struct tails tails = {.at = calloc(count + 1, sizeof *tails.at)};
     uint32_t failed = 0;
-    if (arrivals == NULL || tails.at == NULL) {
-        free(arrivals);
-        free(tails.at);
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < count; i++) {
         parse(records[i], &arrivals[i]);
     }
@@ -107,7 +102,6 @@ int gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_
     }
     free(tails.at);
     *ret_arrivals = arrivals;
-    return 0;
 }
 
 void gs_vouch_applied(struct gs_core *core, struct gs_origin_state *origin, bool checked) {
@@ -159,7 +153,7 @@ int gs_vouch_cut(const struct gs_core *core, struct gs_slice records, uint32_t c
     bool any = false;
     gs_reader_init(&reader, records.bytes, records.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */
-    int error = arrivals == NULL || tails.at == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         const uint8_t *start = reader.at;
         error = gs_record_read(&reader, &record);
@@ -185,7 +179,6 @@ int gs_vouch_cut(const struct gs_core *core, struct gs_slice records, uint32_t c
         }
     }
     free(tails.at);
-    error = error != 0 ? error : ret_records->failed;
     if (error != 0) {
         free(arrivals);
         return error;

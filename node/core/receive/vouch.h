@@ -18,9 +18,9 @@ struct gs_arrival {
     bool checked; /* this batch's own signature was verified, not only that of a later batch in its hash chain */
 };
 
-/* Parses and authenticates the records of a message. The caller frees the array. Returns 0 or GS_ENOMEM. */
-int gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_t count,
-             struct gs_arrival **ret_arrivals);
+/* Parses and authenticates the records of a message. The caller frees the array. */
+void gs_vouch(const struct gs_core *core, const struct gs_slice *records, uint32_t count,
+              struct gs_arrival **ret_arrivals);
 /* Records whether the signature of the origin's newly applied batch was verified. */
 void gs_vouch_applied(struct gs_core *core, struct gs_origin_state *origin, bool checked);
 /* Before a commit, verifies the signature of each origin's newest batch if that is still outstanding. */
@@ -30,7 +30,7 @@ bool gs_vouch_whole(const struct gs_core *core);
 /* Selects the records that a peer will be able to authenticate, and appends them to `ret_records`. It omits each
  * origin's records after the last one whose signature is known to be valid. If that would leave nothing, it omits only
  * the origins whose newest signature is corrupt. `*ret_arrivals` has the selected records parsed, and the caller frees
- * it. Returns 0, GS_ENOMEM, or the error of an invalid record. */
+ * it. Returns 0 or the error of an invalid record. */
 int gs_vouch_cut(const struct gs_core *core, struct gs_slice records, uint32_t count, struct gs_buffer *ret_records,
                  struct gs_arrival **ret_arrivals, uint32_t *ret_count);
 

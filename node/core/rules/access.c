@@ -157,7 +157,7 @@ static uint64_t find_admitting(const struct subject *subject) {
     return bits;
 }
 
-/* True if the list is "*", or names a set, a map or an array. Also true when out of memory. */
+/* True if the list is "*", or names a set, a map or an array. */
 static bool is_group(const struct subject *subject, const struct gs_access_list *who) {
     bool found = who->anybody;
     for (uint32_t i = 0; i < who->field_count && !found; i++) {
@@ -169,7 +169,7 @@ static bool is_group(const struct subject *subject, const struct gs_access_list 
         if (type == GS_TYPE_REGISTER) {
             struct gs_buffer value = {0};
             (void)gs_aggregate_field(subject->aggregate, &path, &value);
-            found = value.failed != 0 || gs_value_kind(gs_slice_make(value.bytes, value.length)) == GS_KIND_ARRAY;
+            found = gs_value_kind(gs_slice_make(value.bytes, value.length)) == GS_KIND_ARRAY;
             gs_buffer_close(&value);
         }
     }
@@ -218,7 +218,7 @@ static struct gs_slice next_value(struct level *map, struct gs_slice key) {
     return (struct gs_slice){0};
 }
 
-/* True if any rule of the type other than "*" admits the player with this `sub`, or when out of memory. */
+/* True if any rule of the type other than "*" admits the player with this `sub`. */
 static bool is_listed(struct removal *removal, struct gs_slice sub) {
     const struct subject *subject = removal->subject;
     const struct gs_schema *schema = &subject->rules->schema;
@@ -227,7 +227,7 @@ static bool is_listed(struct removal *removal, struct gs_slice sub) {
     if (removal->named == NULL) {
         removal->named = gs_readers_list_registers(subject->rules, subject->aggregate);
     }
-    bool found = removal->named == NULL || gs_readers_include(removal->named, &player);
+    bool found = gs_readers_include(removal->named, &player);
     for (uint32_t i = 0; i <= access->write_count && !found; i++) {
         const struct gs_access_list *list = i < access->write_count ? &access->writes[i].who : &access->read;
         found = list->by_id && gs_player_has_name(&player, subject->id);
@@ -288,25 +288,22 @@ static int compare_slices(const void *a, const void *b) {
     return gs_slice_compare(*(const struct gs_slice *)a, *(const struct gs_slice *)b);
 }
 
-/* Returns the sorted elements of an array, or a leaderboard's members. The caller frees them. NULL: out of memory. */
+/* Returns the sorted elements of an array, or a leaderboard's members. The caller frees them. */
 static struct gs_slice *list_entries(struct gs_slice array, int type, uint32_t *ret_count) {
     struct gs_reader reader;
     gs_reader_init(&reader, array.bytes, array.length);
     reader.nodes_left = UINT32_MAX;
     *ret_count = gs_value_kind(array) == GS_KIND_ARRAY ? gs_read_array(&reader, UINT32_MAX) : 0;
     struct gs_slice *entries = calloc((size_t)*ret_count + 1, sizeof *entries);
-    for (uint32_t i = 0; entries != NULL && i < *ret_count; i++) {
+    for (uint32_t i = 0; i < *ret_count; i++) {
         entries[i] = gs_skip_value(&reader);
         entries[i] = type == GS_TYPE_LEADERBOARD ? gs_map_get(entries[i], "member") : entries[i];
     }
-    if (entries != NULL) {
-        qsort(entries, *ret_count, sizeof *entries, compare_slices);
-    }
+    qsort(entries, *ret_count, sizeof *entries, compare_slices);
     return entries;
 }
 
-/* True if `value` lacks an entry of another player's collection, or a member that names another player. Also true when
- * out of memory. */
+/* True if `value` lacks an entry of another player's collection, or a member that names another player. */
 static bool removes_entry(struct removal *removal, const struct gs_path *path, int type, struct gs_slice value) {
     const enum owner owner = find_owner(removal, path);
     const bool has_members = gs_access_type_has_members(type);
@@ -318,10 +315,9 @@ static bool removes_entry(struct removal *removal, const struct gs_path *path, i
     uint32_t old_count = 0;
     uint32_t new_count = 0;
     (void)gs_aggregate_field(removal->subject->aggregate, path, &stored);
-    struct gs_slice *old =
-        stored.failed == 0 ? list_entries(gs_slice_make(stored.bytes, stored.length), type, &old_count) : NULL;
+    struct gs_slice *old = list_entries(gs_slice_make(stored.bytes, stored.length), type, &old_count);
     struct gs_slice *new = list_entries(value, type, &new_count);
-    bool found = old == NULL || new == NULL;
+    bool found = false;
     *removal->subject->compared += old_count;
     for (uint32_t i = 0, j = 0; !found && i < old_count; i++) {
         while (j < new_count && gs_slice_compare(new[j], old[i]) < 0) {

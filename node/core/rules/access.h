@@ -45,8 +45,8 @@ struct gs_access {
     uint32_t max_bytes; /* the aggregate's size limit (size_limit.h); 0: unlimited */
 };
 
-/* Parses `value`, the `access` object of a schema whose fields are `schema`. Returns 0, or GS_EINVAL, GS_ETOOBIG or
- * GS_ENOMEM with a problem that points to the offending part. */
+/* Parses `value`, the `access` object of a schema whose fields are `schema`. Returns 0, or GS_EINVAL or GS_ETOOBIG with
+ * a problem that points to the offending part. */
 int gs_access_parse(struct gs_slice value, const struct gs_schema *schema, struct gs_arena *arena,
                     struct gs_access *ret_access, struct gs_problem *problem);
 /* Lets every player read, unless the schema has its own `read` rules. */

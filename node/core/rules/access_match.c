@@ -35,13 +35,11 @@ struct gs_path gs_access_resolve(const struct gs_schema *schema, const struct gs
     return (struct gs_path){.depth = field->depth, .names = names};
 }
 
-/* False when out of memory. */
 static bool holds_name(const struct gs_aggregate *aggregate, const struct gs_path *path, struct gs_slice name) {
     GS_LOCAL_MEMORY(local, 512);
     struct gs_buffer text = {.memory = &local.memory};
     gs_write_str(&text, name.bytes, name.length);
-    const bool holds =
-        text.failed == 0 && gs_aggregate_holds_text(aggregate, path, gs_slice_make(text.bytes, text.length));
+    const bool holds = gs_aggregate_holds_text(aggregate, path, gs_slice_make(text.bytes, text.length));
     gs_buffer_close(&text);
     return holds;
 }

@@ -30,7 +30,7 @@ static void join(char ret_place[GS_PROBLEM_FIELD_MAX], const char *parent, struc
     gs_buffer_text(&text, parent);
     gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, &text);
     gs_buffer_byte(&text, '\0');
-    (void)snprintf(ret_place, GS_PROBLEM_FIELD_MAX, "%s", text.failed == 0 ? (const char *)text.bytes : parent);
+    (void)snprintf(ret_place, GS_PROBLEM_FIELD_MAX, "%s", (const char *)text.bytes);
     gs_buffer_close(&text);
 }
 
@@ -81,9 +81,6 @@ static int check_members(struct gs_slice value, const char *place, const char *c
 static int parse_field(const struct parsing *parsing, struct gs_slice text, const char *place,
                        struct gs_path *ret_path) {
     int error = text.length > 0 ? gs_path_parse(text, parsing->arena, ret_path) : GS_EPATH;
-    if (error == GS_ENOMEM) {
-        return gs_problem_set(parsing->problem, error, place, "out of memory");
-    }
     if (error != 0) {
         return gs_problem_set(parsing->problem, GS_EINVAL, place,
                               "must be \"id\", \"*\" or the JSON Pointer of a field, like \"/owner\"");
@@ -115,7 +112,7 @@ static int parse_list(const struct parsing *parsing, struct gs_slice value, cons
     }
     struct gs_path *fields = gs_arena_alloc(parsing->arena, (count + 1) * sizeof *fields);
     struct gs_access_list list = {.fields = fields};
-    int error = fields == NULL ? gs_problem_set(parsing->problem, GS_ENOMEM, place, "out of memory") : 0;
+    int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
         const struct gs_slice rule = next_text(&reader);
         if (gs_slice_is(rule, "*")) {
@@ -179,9 +176,8 @@ static int parse_write(const struct parsing *parsing, struct gs_slice path, stru
     join(place, "/access/write", path);
     int error = gs_path_parse(path, parsing->arena, &ret_write->path);
     if (error != 0) {
-        return error == GS_ENOMEM ? gs_problem_set(parsing->problem, error, place, "out of memory")
-                                  : gs_problem_set(parsing->problem, GS_EINVAL, place,
-                                                   "the name must be a JSON Pointer, like \"/settings\"");
+        return gs_problem_set(parsing->problem, GS_EINVAL, place,
+                              "the name must be a JSON Pointer, like \"/settings\"");
     }
     error = check_members(value, place, (const char *const[]){"who", "ops", NULL}, "who and ops", WRITE_EXAMPLE,
                           parsing->problem);
@@ -204,7 +200,7 @@ static int parse_writes(const struct parsing *parsing, struct gs_slice value, st
         return gs_problem_set(parsing->problem, GS_ETOOBIG, place, "has more than %d paths", GS_ACCESS_PATHS_MAX);
     }
     struct gs_access_write *writes = gs_arena_alloc(parsing->arena, (count + 1) * sizeof *writes);
-    int error = writes == NULL ? gs_problem_set(parsing->problem, GS_ENOMEM, place, "out of memory") : 0;
+    int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
         const struct gs_slice path = gs_read_str(&reader, SIZE_MAX);
         error = parse_write(parsing, path, gs_skip_value(&reader), &writes[i]);

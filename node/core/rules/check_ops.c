@@ -9,35 +9,31 @@
 static const char unknown_name[] = "uodate";
 
 /* Copies the buffer's contents to the arena, and closes the buffer. */
-static int move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
-    const void *copy = value->failed != 0 ? NULL : gs_arena_copy(arena, value->bytes, value->length);
-    if (copy != NULL) {
-        *ret_value = gs_slice_make(copy, value->length);
-    }
+static void move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
+    const void *copy = gs_arena_copy(arena, value->bytes, value->length);
+    *ret_value = gs_slice_make(copy, value->length);
     gs_buffer_close(value);
-    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
 /* Parses the JSON into the arena, and closes its buffer. */
 static int parse(struct gs_buffer *json, struct gs_arena *arena, struct gs_slice *ret_ops) {
     struct gs_buffer ops = {0};
-    const int error = json->failed != 0 ? json->failed
-                                        : gs_json_parse_rounded((const char *)json->bytes, json->length,
-                                                                GS_VALUE_DEPTH_MAX + 4, &ops, NULL);
+    const int error =
+        gs_json_parse_rounded((const char *)json->bytes, json->length, GS_VALUE_DEPTH_MAX + 4, &ops, NULL);
     gs_buffer_close(json);
     if (error != 0) {
         gs_buffer_close(&ops);
         return error;
     }
-    return move_to_arena(&ops, arena, ret_ops);
+    move_to_arena(&ops, arena, ret_ops);
+    return 0;
 }
 
 /* The resulting delta can only be listed, not applied. */
-static int replace_updates(const struct gs_check_ops *ops, struct gs_delta *delta) {
+static void replace_updates(const struct gs_check_ops *ops, struct gs_delta *delta) {
     struct gs_change *changes = gs_arena_alloc(ops->arena, 2 * (size_t)delta->count * sizeof *changes);
     uint32_t count = 0;
-    int error = changes != NULL ? 0 : GS_ENOMEM;
-    for (uint32_t i = 0; i < delta->count && error == 0; i++) {
+    for (uint32_t i = 0; i < delta->count; i++) {
         struct gs_change change = delta->changes[i];
         if (change.kind == GS_OP_UPDATE) {
             const struct gs_schema_field *declared = gs_schema_find(ops->schema, &change.path);
@@ -49,13 +45,12 @@ static int replace_updates(const struct gs_check_ops *ops, struct gs_delta *delt
             change.keep = declared != NULL ? declared->keep : 0;
             gs_write_array(&values, 1);
             gs_buffer_append(&values, change.value.bytes, change.value.length);
-            error = move_to_arena(&values, ops->arena, &change.value);
+            move_to_arena(&values, ops->arena, &change.value);
         }
         changes[count++] = change;
     }
     delta->changes = changes;
     delta->count = count;
-    return error;
 }
 
 static void write_disguised(struct gs_slice update, bool is_bare, struct gs_buffer *out) {
@@ -79,7 +74,7 @@ static void write_disguised(struct gs_slice update, bool is_bare, struct gs_buff
     }
 }
 
-static int disguise_updates(const struct gs_check_ops *ops, struct gs_slice *list) {
+static void disguise_updates(const struct gs_check_ops *ops, struct gs_slice *list) {
     struct gs_reader reader;
     struct gs_buffer out = {0};
     gs_reader_init(&reader, list->bytes, list->length);
@@ -93,7 +88,7 @@ static int disguise_updates(const struct gs_check_ops *ops, struct gs_slice *lis
             gs_buffer_append(&out, op.bytes, op.length);
         }
     }
-    return move_to_arena(&out, ops->arena, list);
+    move_to_arena(&out, ops->arena, list);
 }
 
 int gs_check_ops_list(void *context, struct gs_slice *ret_ops) {
@@ -101,13 +96,16 @@ int gs_check_ops_list(void *context, struct gs_slice *ret_ops) {
     struct gs_delta delta = *ops->delta;
     struct gs_buffer json = {0};
     ops->was_listed = true;
-    if (ops->listing == GS_UPDATE_AS_REPLACEMENT && replace_updates(ops, &delta) != 0) {
-        return GS_ENOMEM;
+    if (ops->listing == GS_UPDATE_AS_REPLACEMENT) {
+        replace_updates(ops, &delta);
     }
     gs_merges_write_delta(ops->merges, &delta, &json);
     const int error = parse(&json, ops->arena, ret_ops);
     const bool disguises = ops->listing == GS_UPDATE_RENAMED || ops->listing == GS_UPDATE_BARE;
-    return error == 0 && disguises ? disguise_updates(ops, ret_ops) : error;
+    if (error == 0 && disguises) {
+        disguise_updates(ops, ret_ops);
+    }
+    return error;
 }
 
 int gs_check_ops_list_attempts(void *context, struct gs_slice *ret_attempts) {

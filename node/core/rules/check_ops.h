@@ -24,7 +24,7 @@ struct gs_check_ops {
     bool was_listed;        /* set by gs_check_ops_list */
 };
 
-/* The callbacks of gs_script_event. `context` is a gs_check_ops. They return 0, GS_ENOMEM or GS_ETOOBIG. */
+/* The callbacks of gs_script_event. `context` is a gs_check_ops. They return 0 or GS_ETOOBIG. */
 int gs_check_ops_list(void *context, struct gs_slice *ret_ops);
 int gs_check_ops_list_attempts(void *context, struct gs_slice *ret_attempts);
 

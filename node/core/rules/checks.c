@@ -30,8 +30,8 @@ struct looking {
 };
 
 struct gs_scripts *gs_check_sandbox(struct gs_core *core) {
-    if (core->rules->scripts == NULL && core->config.scripts->open(NULL, &core->rules->scripts) != 0) {
-        return NULL;
+    if (core->rules->scripts == NULL) {
+        (void)core->config.scripts->open(NULL, &core->rules->scripts); /* only an allocator with a limit can fail */
     }
     return core->rules->scripts;
 }
@@ -43,9 +43,7 @@ int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_scrip
         *ret_script = NULL;
         return 0;
     }
-    if (gs_check_sandbox(core) == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, "", "%s", gs_error_message(GS_ENOMEM));
-    }
+    gs_check_sandbox(core);
     return calls->compile(core->rules->scripts, text, ret_script, problem);
 }
 
@@ -63,18 +61,15 @@ int gs_check_try(struct gs_core *core, struct gs_slice text, struct gs_problem *
 }
 
 /* Copies the buffer's contents to the arena, and closes the buffer. */
-static int move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
-    const void *copy = value->failed != 0 ? NULL : gs_arena_copy(arena, value->bytes, value->length);
-    *ret_value = gs_slice_make(copy, copy != NULL ? value->length : 0);
+static void move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
+    const void *copy = gs_arena_copy(arena, value->bytes, value->length);
+    *ret_value = gs_slice_make(copy, value->length);
     gs_buffer_close(value);
-    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
 static int field(const struct looking *looking, const struct gs_path *path, struct gs_buffer *out) {
     struct gs_path stored = *path;
-    if (gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored);
     return looking->preview != NULL ? gs_preview_field(looking->preview, &stored, out)
                                     : gs_aggregate_field(looking->aggregate, &stored, out);
 }
@@ -89,7 +84,7 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
     int error = type < 0 ? type : 0;
     if (error == 0 && found.kind == GS_SCRIPT_VALUE) {
         type = field(looking, path, &value);
-        error = move_to_arena(&value, looking->arena, &found.value);
+        move_to_arena(&value, looking->arena, &found.value);
     }
     *ret_found = found;
     return type < 0 ? type : error;
@@ -107,9 +102,7 @@ static int peek(void *context, const struct gs_path *path, struct gs_script_foun
 static int count_entries(void *context, const struct gs_path *path, uint32_t *ret_count) {
     const struct looking *looking = context;
     struct gs_path stored = *path;
-    if (gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored);
     if (looking->preview != NULL) {
         return gs_preview_count_entries(looking->preview, &stored, ret_count);
     }
@@ -121,25 +114,23 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     const struct looking *looking = context;
     struct gs_buffer names = {0};
     struct gs_path stored = *path;
-    int error =
-        path->depth > 0 ? gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored) : 0;
-    if (error != 0) {
-        return error;
+    if (path->depth > 0) {
+        gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored);
     }
     if (looking->preview != NULL) {
-        error = gs_preview_names(looking->preview, &stored, &names);
+        gs_preview_names(looking->preview, &stored, &names);
     } else {
         gs_aggregate_names(looking->aggregate, &stored, &names);
     }
-    int kept = move_to_arena(&names, looking->arena, ret_names);
-    return error != 0 ? error : kept;
+    move_to_arena(&names, looking->arena, ret_names);
+    return 0;
 }
 
 static struct gs_slice text_value(struct gs_slice text, struct gs_arena *arena) {
     struct gs_buffer value = {0};
     struct gs_slice kept = {0};
     gs_write_str(&value, text.bytes, text.length);
-    (void)move_to_arena(&value, arena, &kept);
+    move_to_arena(&value, arena, &kept);
     return kept;
 }
 
@@ -147,12 +138,12 @@ static struct gs_slice time_value(gs_hlc clock, struct gs_arena *arena) {
     struct gs_buffer value = {0};
     struct gs_slice kept = {0};
     gs_write_uint(&value, gs_hlc_ms(clock));
-    (void)move_to_arena(&value, arena, &kept);
+    move_to_arena(&value, arena, &kept);
     return kept;
 }
 
 /* Sets `*ret_left` to false if the change deletes the aggregate or removes all its fields. */
-static int is_left(const struct gs_check_case *check_case, struct looking *after, bool *ret_left) {
+static void is_left(const struct gs_check_case *check_case, struct looking *after, bool *ret_left) {
     bool takes_all = false;
     *ret_left = !check_case->deletes;
     for (uint32_t i = 0; i < check_case->delta->count && !check_case->deletes; i++) {
@@ -161,24 +152,18 @@ static int is_left(const struct gs_check_case *check_case, struct looking *after
     }
     if (takes_all) {
         struct gs_slice names = {0};
-        int error = list_names(after, &(struct gs_path){0}, &names);
+        list_names(after, &(struct gs_path){0}, &names);
         *ret_left = names.length > 1; /* an empty array is one byte */
-        return error;
     }
-    return 0;
 }
 
-static int add(struct gs_violations *violations, struct gs_slice text) {
-    int error = gs_arena_grow(violations->arena, &violations->items, violations->count, &violations->capacity, 4,
-                              sizeof *violations->items);
+static void add(struct gs_violations *violations, struct gs_slice text) {
+    gs_arena_grow(violations->arena, &violations->items, violations->count, &violations->capacity, 4,
+                  sizeof *violations->items);
     char *detail = gs_arena_alloc(violations->arena, text.length + 1);
-    if (error != 0 || detail == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(detail, text.bytes, text.length);
     detail[text.length] = '\0';
     violations->items[violations->count++] = (struct gs_violation){.rule = "check", .detail = detail};
-    return 0;
 }
 
 static uint32_t count_updates(const struct gs_delta *delta) {
@@ -283,21 +268,19 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
         .context = &ops,
         .ops = gs_check_ops_list,
         .attempts = gs_delta_has_attempts(check_case->delta) ? gs_check_ops_list_attempts : NULL};
-    int error = after.preview == NULL ? GS_ENOMEM : is_left(check_case, &after, &left);
-    if (error == 0) {
-        const struct invocation invocation = {.calls = calls,
-                                              .script = script,
-                                              .before = gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,
-                                              .after = left ? &sources[1] : NULL,
-                                              .event = &event,
-                                              .ops = &ops};
-        error = invoke_for(&invocation, check_case, &verdict, problem);
-    }
+    is_left(check_case, &after, &left);
+    const struct invocation invocation = {.calls = calls,
+                                          .script = script,
+                                          .before = gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,
+                                          .after = left ? &sources[1] : NULL,
+                                          .event = &event,
+                                          .ops = &ops};
+    int error = invoke_for(&invocation, check_case, &verdict, problem);
     if (check_case->steps != NULL) {
         *check_case->steps += error == 0 ? START_STEPS + verdict.steps : GS_SCRIPT_STEPS_MAX;
     }
     for (uint32_t i = 0; i < verdict.count && error == 0; i++) {
-        error = add(violations, verdict.violations[i]);
+        add(violations, verdict.violations[i]);
     }
     gs_preview_free(after.preview);
     return error;

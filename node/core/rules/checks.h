@@ -11,12 +11,11 @@ struct gs_script_calls;
 struct gs_scripts;
 struct gs_write_target;
 
-/* Returns the core's sandbox, which checks and actions share, or NULL when out of memory. config.scripts must be set.
- */
+/* Returns the core's sandbox, which checks and actions share. config.scripts must be set. */
 struct gs_scripts *gs_check_sandbox(struct gs_core *core);
 
-/* Compiles a check. Returns 0, GS_ENOMEM, or a compile error with the problem at "/check". The script is NULL if this
- * core runs no scripts. */
+/* Compiles a check. Returns 0 or a compile error with the problem at "/check". The script is NULL if this core runs no
+ * scripts. */
 int gs_check_compile(struct gs_core *core, struct gs_slice text, struct gs_script **ret_script,
                      struct gs_problem *problem);
 void gs_check_free(struct gs_core *core, struct gs_script *script); /* Frees a compiled check, if not NULL. */
@@ -44,13 +43,13 @@ struct gs_check_case {
     uint64_t *steps;          /* if not NULL, the cost of the check is added to it */
 };
 
-/* Runs a compiled check, and appends to `violations`. Returns 0, GS_ENOMEM, or GS_ECHECK with the script's problem. */
+/* Runs a compiled check, and appends to `violations`. Returns 0 or GS_ECHECK with the script's problem. */
 int gs_check_run(const struct gs_script_calls *calls, const struct gs_script *script,
                  const struct gs_check_case *check_case, struct gs_violations *violations, struct gs_problem *problem);
 
-/* Runs the type's check, if any, on the change that `delta` makes to `target`, and appends to `violations`. Returns 0,
- * GS_ENOMEM, or GS_ECHECK with a problem if the script itself fails. If `problem` is NULL, such a failure does not
- * count as a rejected write. */
+/* Runs the type's check, if any, on the change that `delta` makes to `target`, and appends to `violations`. Returns 0
+ * or GS_ECHECK with a problem if the script itself fails. If `problem` is NULL, such a failure does not count as a
+ * rejected write. */
 int gs_check_judge(struct gs_core *core, const struct gs_write_change *change, const struct gs_write_target *target,
                    const struct gs_delta *delta, struct gs_violations *violations, struct gs_problem *problem);
 /* A second-best `max` or `min` is not in event.ops, but it can come to count. Returns false unless the type's check, if

@@ -22,27 +22,23 @@
 
 #include <string.h>
 
-static int add_item(struct gs_contradictions_result *result, struct gs_slice id, const struct gs_violations *violations,
-                    struct gs_arena *arena) {
+static void add_item(struct gs_contradictions_result *result, struct gs_slice id,
+                     const struct gs_violations *violations, struct gs_arena *arena) {
     struct gs_contradiction item = {.id = gs_slice_make(gs_arena_copy(arena, id.bytes, id.length), id.length)};
-    if (item.id.bytes == NULL || gs_violations_copy(violations, arena, &item.violations) != 0 ||
-        gs_arena_grow(arena, &result->items, result->count, &result->capacity, 8, sizeof item) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_violations_copy(violations, arena, &item.violations);
+    gs_arena_grow(arena, &result->items, result->count, &result->capacity, 8, sizeof item);
     result->items[result->count++] = item;
-    return 0;
 }
 
-static int validate(struct gs_command *command, const struct gs_schema *schema, struct gs_slice id,
-                    const struct gs_aggregate *aggregate) {
+static void validate(struct gs_command *command, const struct gs_schema *schema, struct gs_slice id,
+                     const struct gs_aggregate *aggregate) {
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
-    int error = gs_schema_judge_state(schema, aggregate, &violations);
+    gs_schema_judge_state(schema, aggregate, &violations);
     if (violations.count > 0 && command->result.contradictions.found++ < command->request.contradictions.show) {
-        error = error != 0 ? error : add_item(&command->result.contradictions, id, &violations, &command->arena);
+        add_item(&command->result.contradictions, id, &violations, &command->arena);
     }
     gs_arena_close(&arena);
-    return error;
 }
 
 /* Returns "type/after", the key at which the scan resumes. */
@@ -50,14 +46,12 @@ static struct gs_slice make_key(struct gs_command *command) {
     struct gs_slice type = command->request.contradictions.type;
     struct gs_slice after = command->request.contradictions.after;
     uint8_t *key = gs_arena_alloc(&command->arena, type.length + 1 + after.length);
-    if (key != NULL) {
-        memcpy(key, type.bytes, type.length);
-        key[type.length] = '/';
-    }
-    if (key != NULL && after.length > 0) {
+    memcpy(key, type.bytes, type.length);
+    key[type.length] = '/';
+    if (after.length > 0) {
         memcpy(key + type.length + 1, after.bytes, after.length);
     }
-    return gs_slice_make(key, key != NULL ? type.length + 1 + after.length : 0);
+    return gs_slice_make(key, type.length + 1 + after.length);
 }
 
 /* The id in the entry's name; empty if there is no entry, or it is of another type. */
@@ -82,7 +76,10 @@ static int admit(struct gs_core *core, struct gs_command *command, bool has_aggr
     error = error != 0 ? error
                        : gs_renames_admit(core, type, has_aggregates, command->request.contradictions.restored_links,
                                           &rules->schema, arena, problem);
-    return error != 0 ? error : gs_schema_links(&rules->schema, arena, &command->result.contradictions.links);
+    if (error == 0) {
+        gs_schema_links(&rules->schema, arena, &command->result.contradictions.links);
+    }
+    return error;
 }
 
 static int check_renames(const struct gs_core *core, struct gs_command *command, const struct gs_schema *schema,
@@ -96,7 +93,7 @@ static int check_renames(const struct gs_core *core, struct gs_command *command,
 static bool moves_values(const struct gs_core *core, struct gs_command *command, const struct gs_rules *proposed) {
     const struct gs_rules *current = gs_rules_find(core, command->request.contradictions.type);
     struct gs_slice links = {0};
-    (void)gs_schema_links(current != NULL ? &current->schema : NULL, &command->arena, &links);
+    gs_schema_links(current != NULL ? &current->schema : NULL, &command->arena, &links);
     return (current != NULL && current->volatile_ttl_ms > 0) != (proposed->volatile_ttl_ms > 0) ||
            gs_slice_compare(links, command->result.contradictions.links) != 0;
 }
@@ -109,7 +106,10 @@ static int count_awaited(const struct gs_core *core, struct gs_command *command)
         if (!gs_stable_counts(core, trusted) || gs_suspension_excludes(core, &trusted->key)) {
             continue;
         }
-        const bool is_reached = gs_relay_reaches(core, &trusted->key);
+        enum gs_peer_life life;
+        enum gs_peer_reach reach; /* a path that has not yet carried a response does not count, as in the status */
+        gs_core_peer_life(core, &trusted->key, &life, &reach);
+        const bool is_reached = reach != GS_REACH_NONE && gs_relay_reaches(core, &trusted->key);
         command->result.contradictions.stored_in += is_reached;
         if (!is_reached && gs_acting_counts(core, trusted) && !command->request.contradictions.force) {
             return gs_problem_set(&command->problem, GS_ENOTLINKED, NULL,
@@ -138,7 +138,9 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
         const struct gs_aggregate *aggregate = is_volatile ? ((const struct gs_volatile_cell *)entry)->aggregate
                                                            : ((const struct gs_cell *)entry)->aggregate;
         error = check_renames(core, command, &rules.schema, id, aggregate);
-        error = error != 0 ? error : validate(command, &rules.schema, id, aggregate);
+        if (error == 0) {
+            validate(command, &rules.schema, id, aggregate);
+        }
         command->result.contradictions.scanned++;
         last = id;
         entry = gs_order_next(listed, &place);
@@ -147,7 +149,6 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     if (error == 0 && id.length > 0) {
         const void *copy = gs_arena_copy(&command->arena, last.bytes, last.length);
         command->result.contradictions.last = gs_slice_make(copy, last.length);
-        error = copy == NULL ? GS_ENOMEM : 0;
     }
     if (error == 0 && id.length > 0 && command->request.contradictions.is_last) {
         error = check_renames(core, command, &rules.schema, id, NULL);
@@ -160,15 +161,14 @@ static int look(struct gs_core *core, struct gs_command *command, struct gs_slic
     return error;
 }
 
-int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_CONTRADICTIONS);
     struct gs_slice key = make_key(command);
     const struct gs_list_request page = {.type = command->request.contradictions.type,
                                          .limit = command->request.contradictions.limit};
-    int lost = 0;
-    if (key.bytes != NULL && (gs_cold_holds_page(core, command, &page, key, update, &lost) || lost != 0)) {
-        return lost;
+    if (gs_cold_holds_page(core, command, &page, key, update)) {
+        return;
     }
-    command->error = key.bytes != NULL ? look(core, command, key) : GS_ENOMEM;
-    return gs_update_answer(update, command);
+    command->error = look(core, command, key);
+    gs_update_answer(update, command);
 }

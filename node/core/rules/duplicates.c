@@ -12,8 +12,8 @@
 
 static void add(struct gs_judging *judging, const struct gs_duplicate *duplicate) {
     if (judging->duplicate_count < GS_DUPLICATES_MAX) {
-        (void)gs_array_reserve((void **)&judging->duplicates, &judging->duplicate_capacity, judging->duplicate_count,
-                               sizeof *duplicate);
+        gs_array_reserve((void **)&judging->duplicates, &judging->duplicate_capacity, judging->duplicate_count,
+                         sizeof *duplicate);
         judging->duplicates[judging->duplicate_count++] = *duplicate;
         judging->has_duplicates_file = true;
     }
@@ -122,7 +122,7 @@ void gs_duplicates_exchange(struct gs_core *core, struct gs_verdict_exchange *ex
 }
 
 /* The file has the origin, the sequence number, the timestamp, the key and the item of each duplicate. */
-int gs_duplicates_save(struct gs_core *core, struct gs_update *update) {
+void gs_duplicates_save(struct gs_core *core, struct gs_update *update) {
     struct gs_judging *judging = &core->rules->judging;
     struct gs_buffer note = {0};
     const bool is_needed = judging->has_duplicates_file;
@@ -135,7 +135,9 @@ int gs_duplicates_save(struct gs_core *core, struct gs_update *update) {
         gs_write_bin(&note, duplicate->key.key, sizeof duplicate->key.key);
         gs_write_uint(&note, duplicate->key.item);
     }
-    return is_needed ? gs_update_note(update, GS_NOTE_DUPLICATES, &note) : 0;
+    if (is_needed) {
+        gs_update_note(update, GS_NOTE_DUPLICATES, &note);
+    }
 }
 
 int gs_duplicates_restore(struct gs_core *core, struct gs_slice bytes) {

@@ -24,7 +24,7 @@ bool gs_duplicates_notice(struct gs_core *core, const gs_origin *origin, const s
 /* Drops the settled duplicates, and lists those that are due in `exchange`, whose `origins` are set. */
 void gs_duplicates_exchange(struct gs_core *core, struct gs_verdict_exchange *exchange);
 /* Writes the metadata file. Call it with each checkpoint, because a start does not replay the events before it. */
-int gs_duplicates_save(struct gs_core *core, struct gs_update *update);
+void gs_duplicates_save(struct gs_core *core, struct gs_update *update);
 /* Reads the contents of the metadata file. Returns 0 or a decoding error. */
 int gs_duplicates_restore(struct gs_core *core, struct gs_slice bytes);
 

@@ -33,14 +33,11 @@ static uint64_t slot_of(const struct gs_schema_field *rule, uint64_t ms) {
     return ms / slot_ms(rule);
 }
 
-/* Returns the table key in a buffer that the caller closes. It is empty when out of memory. */
+/* Returns the table key in a buffer that the caller closes. */
 static struct gs_buffer make_key(struct gs_slice aggregate, const struct gs_path *path) {
     struct gs_buffer key = {0};
     gs_buffer_append(&key, aggregate.bytes, aggregate.length);
     gs_path_write(path, &key);
-    if (key.failed != 0) {
-        gs_buffer_close(&key);
-    }
     return key;
 }
 
@@ -98,28 +95,21 @@ static void sweep(struct gs_gains *gains, struct gs_gain_list *pool, uint32_t co
     }
 }
 
-/* Inserts a zeroed struct that begins with its table entry and is followed by its key. NULL when out of memory. */
+/* Inserts a zeroed struct that begins with its table entry and is followed by its key. */
 static void *insert(struct gs_table *table, size_t size, struct gs_slice key) {
     struct gs_table_entry *entry = calloc(1, size + key.length);
-    if (entry == NULL) {
-        return NULL;
-    }
     entry->key = gs_slice_make(memcpy((uint8_t *)entry + size, key.bytes, key.length), key.length);
-    if (gs_table_insert(table, entry) != 0) {
-        free(entry);
-        return NULL;
-    }
+    gs_table_insert(table, entry);
     return entry;
 }
 
-/* NULL when out of memory. */
 static struct player *obtain_player(struct gs_gains *gains, struct gs_slice actor) {
     memcpy(gains->players.secret, gains->table.secret, sizeof gains->players.secret);
     struct player *player = (struct player *)gs_table_find(&gains->players, actor);
     return player != NULL ? player : insert(&gains->players, sizeof *player, actor);
 }
 
-/* Finds or adds the counter's entry, and marks it as the most recently increased. Returns NULL when out of memory. */
+/* Finds or adds the counter's entry, and marks it as the most recently increased. */
 static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struct gs_slice actor, uint64_t now_ms) {
     struct gs_gain *gain = (struct gs_gain *)gs_table_find(&gains->table, key);
     const bool is_charged = gs_actor_is_player(actor) && (gain == NULL || gain->player != NULL);
@@ -128,9 +118,6 @@ static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struc
     } else {
         gain = insert(&gains->table, sizeof *gain, key);
     }
-    if (gain == NULL) {
-        return NULL;
-    }
     gain->player = is_charged ? obtain_player(gains, actor) : NULL;
     if (gain->player != NULL) {
         put_last(&gain->player->gains, OF_PLAYER, gain);
@@ -138,7 +125,7 @@ static struct gs_gain *obtain(struct gs_gains *gains, struct gs_slice key, struc
     struct gs_gain_list *pool = gain->player != NULL ? &gains->of_players : &gains->of_servers;
     sweep(gains, pool, SWEPT_PER_GAIN, now_ms);
     put_last(pool, IN_POOL, gain);
-    return is_charged && gain->player == NULL ? NULL : gain;
+    return gain;
 }
 
 /* A player at its limit reuses the places of its own expired counters, so that they do not pile up in the pool. */
@@ -172,10 +159,10 @@ static void add(struct gs_gain *gain, uint64_t slot, int64_t by) {
     }
 }
 
-int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
-                  struct gs_gain_source source, const struct gs_delta *delta) {
+void gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
+                   struct gs_gain_source source, const struct gs_delta *delta) {
     if (gs_is_admin_import(source.event_type)) {
-        return 0;
+        return;
     }
     if (gs_actor_is_player(source.actor)) {
         evict_expired(gains, source.actor, delta);
@@ -189,16 +176,12 @@ int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct
         }
         struct gs_buffer key = make_key(aggregate, &change->path);
         struct gs_gain *gain =
-            key.length > 0 ? obtain(gains, gs_slice_make(key.bytes, key.length), source.actor, gs_hlc_ms(delta->clock))
-                           : NULL;
+            obtain(gains, gs_slice_make(key.bytes, key.length), source.actor, gs_hlc_ms(delta->clock));
         gs_buffer_close(&key);
-        if (gain == NULL || gs_claims_add(&gains->claims, gain->entry.hash, change, &by) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_claims_add(&gains->claims, gain->entry.hash, change, &by);
         add(gain, slot_of(rule, gs_hlc_ms(delta->clock)), by);
         gain->until_ms = (gain->slot + GS_GAIN_SLOTS) * slot_ms(rule);
     }
-    return 0;
 }
 
 static uint32_t count_unexpired(const struct player *player, uint64_t now_ms) {

@@ -43,9 +43,9 @@ struct gs_gains {
 };
 
 /* Records the counter increases of an applied delta, for `maxGain` rules. `aggregate` is any name by which the caller
- * identifies the aggregate. Returns 0 or GS_ENOMEM. */
-int gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
-                  struct gs_gain_source source, const struct gs_delta *delta);
+ * identifies the aggregate. */
+void gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struct gs_slice aggregate,
+                   struct gs_gain_source source, const struct gs_delta *delta);
 /* Limits how many counters the node tracks for `maxGain` rules. Returns GS_ETOOBIG if the delta would give `actor` more
  * than GS_PLAYER_GAINS_MAX counters with increases that still count, GS_EOVERLOADED if it would add a counter to a full
  * pool, and otherwise 0. */

@@ -24,35 +24,36 @@ struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core) {
                                     .since_ms = core->now_ms > span_ms ? core->now_ms - span_ms : 0};
 }
 
-static int recall_change(struct gs_core *core, uint64_t position, const struct gs_event *event,
-                         const struct gs_event_change *change) {
+static void recall_change(struct gs_core *core, uint64_t position, const struct gs_event *event,
+                          const struct gs_event_change *change) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     if (rules == NULL || !rules->counts_gains ||
         gs_hlc_ms(change->delta.clock) + gs_gains_span_ms(&rules->schema) < core->now_ms) {
-        return 0;
+        return;
     }
     const struct gs_cell *cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id);
-    return cell != NULL && cell->kept_position >= position ? gs_rules_count(core, cell, event, &change->delta) : 0;
+    if (cell != NULL && cell->kept_position >= position) {
+        gs_rules_count(core, cell, event, &change->delta);
+    }
 }
 
-int gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *recall, uint64_t position,
-                           struct gs_slice record) {
+void gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *recall, uint64_t position,
+                            struct gs_slice record) {
     struct gs_record parts;
     struct gs_batch_head head;
     if (position > recall->last || gs_record_parse(record, &parts) != 0 ||
         gs_batch_read_head(parts.batch.bytes, parts.batch.length, &head) != 0 ||
         gs_hlc_ms(head.clock_last) < recall->since_ms) {
-        return 0;
+        return;
     }
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     int error = gs_batch_decode(&head, &arena, &events);
     error = error != 0 ? error : gs_record_attach_sealed(&parts, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
-            error = recall_change(core, position, &events[i], &events[i].changes[j]);
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
+            recall_change(core, position, &events[i], &events[i].changes[j]);
         }
     }
     gs_arena_close(&arena);
-    return error == GS_ENOMEM ? error : 0;
 }

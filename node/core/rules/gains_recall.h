@@ -21,8 +21,8 @@ struct gs_gains_recall {
 
 struct gs_gains_recall gs_gains_recall_range(const struct gs_core *core);
 /* Counts the counter increases in the log record at `position` toward the `maxGain` rules. Ignores a record that is
- * malformed or outside the range `recall`. Returns 0 or GS_ENOMEM. */
-int gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *recall, uint64_t position,
-                           struct gs_slice record);
+ * malformed or outside the range `recall`. */
+void gs_gains_recall_record(struct gs_core *core, const struct gs_gains_recall *recall, uint64_t position,
+                            struct gs_slice record);
 
 #endif

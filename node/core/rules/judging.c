@@ -89,13 +89,12 @@ static void acknowledge(struct gs_core *core) {
     judging->has_acknowledged = true;
 }
 
-int gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes) {
+void gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes) {
     gs_buffer_close(&judging->progress);
     gs_buffer_append(&judging->progress, bytes.bytes, bytes.length);
-    return judging->progress.failed;
 }
 
-static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *exchange, struct gs_update *update) {
+static void exchange_progress(struct gs_core *core, struct gs_verdict_exchange *exchange, struct gs_update *update) {
     struct gs_judging *judging = &core->rules->judging;
     while (judging->instance == 0) {
         gs_rng_bytes(&core->rng, &judging->instance, sizeof judging->instance);
@@ -104,26 +103,23 @@ static int exchange_progress(struct gs_core *core, struct gs_verdict_exchange *e
         exchange->instance = judging->instance;
         gs_buffer_close(&exchange->progress);
         gs_buffer_append(&exchange->progress, judging->progress.bytes, judging->progress.length);
-        return exchange->progress.failed;
+        return;
     }
     if (exchange->progress.length == 0) {
-        return 0;
+        return;
     }
     judging->position = exchange->position;
     judging->judged_ms = gs_hlc_ms(exchange->clock);
-    int error = gs_judging_restore(judging, gs_slice_make(exchange->progress.bytes, exchange->progress.length));
-    return error != 0 ? error : gs_update_note(update, GS_NOTE_VERDICTS, &exchange->progress);
+    gs_judging_restore(judging, gs_slice_make(exchange->progress.bytes, exchange->progress.length));
+    gs_update_note(update, GS_NOTE_VERDICTS, &exchange->progress);
 }
 
-int gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
     struct gs_verdict_exchange *exchange = command->request.origins.verdicts;
     struct gs_verdict_origin *origins = gs_arena_alloc(&command->arena, core->origins.count * sizeof *origins + 1);
     const struct gs_vector *checked = exchange->instance == core->rules->judging.instance ? exchange->checked : NULL;
-    command->error = origins == NULL ? GS_ENOMEM : exchange_progress(core, exchange, update);
-    if (origins == NULL || command->error != 0) {
-        return gs_update_answer(update, command);
-    }
+    exchange_progress(core, exchange, update);
     describe(core, command, origins);
     command->error = gs_unchecked_exchange(core, checked, origins, update);
     exchange->origins = origins;
@@ -139,13 +135,14 @@ int gs_judging_command(struct gs_core *core, struct gs_command *command, struct 
     exchange->now_ms = core->now_ms;
     exchange->stored_position = core->log.position;
     if (!exchange->has_schemas && !exchange->has_rollbacks) {
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
     acknowledge(core);
     uint64_t group = !gs_group_is_empty(core) ? core->log.open.number
                      : core->log.in_flight    ? core->log.flight.number
                                               : 0;
-    return gs_group_answer(core, command, group, update);
+    gs_group_answer(core, command, group, update);
 }
 
 static bool has_checked_awaited(const struct gs_judging *judging) {
@@ -161,17 +158,18 @@ static bool has_checked_awaited(const struct gs_judging *judging) {
  * a moment without any, which a busy game may never have. */
 static bool has_repaired(struct gs_judging *judging) {
     if (judging->first_rollbacks.count > 0 && (judging->rounds == 0 || has_checked_awaited(judging))) {
-        judging->rounds += gs_vector_copy(&judging->awaited, &judging->last_rollbacks) == 0;
+        gs_vector_copy(&judging->awaited, &judging->last_rollbacks);
+        judging->rounds++;
     }
     return judging->first_rollbacks.count == 0 || judging->rounds > REPAIR_ROUNDS;
 }
 
-static int choose_bound(struct gs_core *core, const struct gs_truncation *truncation) {
+static void choose_bound(struct gs_core *core, const struct gs_truncation *truncation) {
     struct gs_judging *judging = &core->rules->judging;
     judging->next_bound.position = truncation->low;
     judging->next_position = core->log.position;
     judging->rounds = 0;
-    return gs_vector_copy(&judging->next_bound.stable, &truncation->stable);
+    gs_vector_copy(&judging->next_bound.stable, &truncation->stable);
 }
 
 static bool has_validated(const struct gs_judging *judging, uint64_t position) {
@@ -181,23 +179,24 @@ static bool has_validated(const struct gs_judging *judging, uint64_t position) {
 /* A bound applies only when the log that existed at its choice has been validated and repaired, for two reasons. The
  * stored state that replaces removed events may include later ones, up to its checkpoint. And a compensation or repair
  * needs the events that were concurrent with the canceled one, which the log has as soon as one of them is stable. */
-int gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *truncation) {
+void gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *truncation) {
     struct gs_judging *judging = &core->rules->judging;
     if (!core->config.judges) {
-        return 0;
+        return;
     }
     const bool may_repair = !core->mode.retired && !gs_drain_is_on(core);
     const bool is_idle = has_validated(judging, core->log.position) && judging->first_rollbacks.count == 0;
-    int error = judging->next_position == 0 || is_idle ? choose_bound(core, truncation) : 0;
-    if (error == 0 && judging->duplicate_count == 0 && has_validated(judging, judging->next_position) &&
+    if (judging->next_position == 0 || is_idle) {
+        choose_bound(core, truncation);
+    }
+    if (judging->duplicate_count == 0 && has_validated(judging, judging->next_position) &&
         (!may_repair || has_repaired(judging))) {
         judging->bound.position = judging->next_bound.position;
-        error = gs_vector_copy(&judging->bound.stable, &judging->next_bound.stable);
-        error = error != 0 ? error : choose_bound(core, truncation);
+        gs_vector_copy(&judging->bound.stable, &judging->next_bound.stable);
+        choose_bound(core, truncation);
     }
     truncation->low = judging->bound.position;
     gs_vector_meet(&truncation->stable, &judging->bound.stable);
-    return error;
 }
 
 /* If there is no room for another rule, the one for all other types is extended. */

@@ -44,14 +44,13 @@ struct gs_judging {
 };
 
 /* Responds to a GS_COMMAND_ORIGINS from the validator that detects violations (node/model/verdicts.h). Saves the
- * validator's progress, and reports which events of each origin are final. Returns 0 or GS_ENOMEM. */
-int gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
-/* Restores the progress of violation detection by copying `bytes`, the contents of the metadata file GS_NOTE_VERDICTS.
- * Returns 0 or GS_ENOMEM. */
-int gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes);
-/* Lowers `low` and `stable` to the records that neither violation detection nor a repair needs any more. Returns 0 or
- * GS_ENOMEM. */
-int gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *truncation);
+ * validator's progress, and reports which events of each origin are final. */
+void gs_judging_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+/* Restores the progress of violation detection by copying `bytes`, the contents of the metadata file
+ * GS_NOTE_VERDICTS. */
+void gs_judging_restore(struct gs_judging *judging, struct gs_slice bytes);
+/* Lowers `low` and `stable` to the records that neither violation detection nor a repair needs any more. */
+void gs_judging_limit_truncation(struct gs_core *core, struct gs_truncation *truncation);
 /* Returns the configured retention periods of the log. The period of a type with a `maxGain` rule is extended, so that
  * a restart and violation detection still find all events in the rule's time window. */
 void gs_judging_retention(const struct gs_core *core, struct gs_retention *ret_retention);

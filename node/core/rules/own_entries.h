@@ -7,7 +7,7 @@
 
 #include "node/core/rules/rules.h"
 
-/* True if all that `delta` adds to `aggregate` are own entries of `actor`. False when out of memory. */
+/* True if all that `delta` adds to `aggregate` are own entries of `actor`. */
 bool gs_own_entries_cover(const struct gs_rules *rules, struct gs_slice actor, const struct gs_aggregate *aggregate,
                           const struct gs_delta *delta);
 

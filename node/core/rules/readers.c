@@ -18,20 +18,16 @@ struct list {
     struct gs_arena arena;
     struct gs_slice *items;
     uint32_t count, capacity;
-    bool failed;
 };
 
 static void add(struct list *list, struct gs_slice player) {
-    list->failed =
-        list->failed || gs_arena_grow(&list->arena, &list->items, list->count, &list->capacity, 8, sizeof player) != 0;
-    if (!list->failed) {
-        list->items[list->count++] = player;
-    }
+    gs_arena_grow(&list->arena, &list->items, list->count, &list->capacity, 8, sizeof player);
+    list->items[list->count++] = player;
 }
 
-/* Closes the list. NULL when out of memory. */
+/* Closes the list. */
 static struct gs_readers *finish(struct list *list, bool anybody) {
-    struct gs_readers *readers = list->failed ? NULL : gs_readers_new(anybody, list->items, list->count);
+    struct gs_readers *readers = gs_readers_new(anybody, list->items, list->count);
     gs_arena_close(&list->arena);
     return readers;
 }
@@ -40,9 +36,8 @@ static void add_field(struct list *list, const struct gs_aggregate *aggregate, c
     struct gs_buffer texts = {0};
     struct gs_reader reader;
     gs_aggregate_texts(aggregate, path, &texts);
-    const void *copy = texts.failed == 0 ? gs_arena_copy(&list->arena, texts.bytes, texts.length) : NULL;
-    list->failed = list->failed || copy == NULL;
-    gs_reader_init(&reader, copy, copy != NULL ? texts.length : 0);
+    const void *copy = gs_arena_copy(&list->arena, texts.bytes, texts.length);
+    gs_reader_init(&reader, copy, texts.length);
     reader.nodes_left = UINT32_MAX;
     while (reader.error == 0 && reader.at < reader.end) {
         add(list, gs_read_str(&reader, SIZE_MAX));
@@ -110,15 +105,10 @@ struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slic
 
 struct gs_view *gs_readers_attach(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
                                   struct gs_view *view) {
-    if (view == NULL || rules == NULL || rules->access.read_value.length == 0 ||
-        (!view->is_volatile && are_many(rules, aggregate))) {
+    if (rules == NULL || rules->access.read_value.length == 0 || (!view->is_volatile && are_many(rules, aggregate))) {
         return view;
     }
     view->readers = list_all(rules, gs_view_id(view), view->exists ? aggregate : NULL);
-    if (view->readers == NULL) {
-        gs_view_release(view);
-        return NULL;
-    }
     return view;
 }
 
@@ -219,14 +209,13 @@ struct gs_readers_watch gs_readers_watch(const struct gs_core *core, const struc
     return watch;
 }
 
-/* The player ids of the readers who are listed by `sub`. NULL when out of memory. */
+/* The player ids of the readers who are listed by `sub`. */
 static struct gs_readers *list_ids_of_subs(const struct gs_readers *readers) {
     struct list list = {0};
-    for (uint32_t i = 0; i < readers->count && !list.failed; i++) {
+    for (uint32_t i = 0; i < readers->count; i++) {
         if (!gs_is_player_id(readers->players[i])) {
             const struct gs_player_names player = gs_player_from_sub(readers->players[i]);
             const void *id = gs_arena_copy(&list.arena, player.id, GS_PLAYER_ID_LENGTH);
-            list.failed = id == NULL;
             add(&list, gs_slice_make(id, GS_PLAYER_ID_LENGTH));
         }
     }
@@ -285,14 +274,10 @@ void gs_readers_report(struct gs_core *core, struct gs_readers_watch *watch, con
         return;
     }
     struct gs_readers *after = list_watched(watch, aggregate);
-    if (watch->before == NULL || after == NULL) {
-        core->rules->reader_changes.failed = GS_ENOMEM;
-    } else {
-        report_missing(core, watch, watch->before, after);
-        report_missing(core, watch, after, watch->before);
-        if (watch->memo != NULL) {
-            update_memo(core, watch, after);
-        }
+    report_missing(core, watch, watch->before, after);
+    report_missing(core, watch, after, watch->before);
+    if (watch->memo != NULL) {
+        update_memo(core, watch, after);
     }
     free(watch->before);
     free(after);

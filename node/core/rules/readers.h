@@ -18,21 +18,20 @@ struct gs_volatile_cell;
 
 enum { GS_READERS_LISTED_MAX = 64 };
 
-/* Returns a set of players who may read the aggregate, or NULL when out of memory. The caller frees it. If the
- * aggregate has few readers, the set has all of them. Otherwise only `players` are looked up, so that no large set or
- * map is scanned. `aggregate` is NULL if it does not exist. */
+/* Returns a set of players who may read the aggregate. The caller frees it. If the aggregate has few readers, the set
+ * has all of them. Otherwise only `players` are looked up, so that no large set or map is scanned. `aggregate` is NULL
+ * if it does not exist. */
 struct gs_readers *gs_readers_among(const struct gs_rules *rules, struct gs_slice id,
                                     const struct gs_aggregate *aggregate, const struct gs_player_names *players,
                                     uint32_t count);
 
 /* Returns the players in all registers that the `read` and `write` rules name, so that many lookups scan no array. The
- * caller frees the set, which is NULL when out of memory. Neither argument may be NULL. */
+ * caller frees the set, which is. Neither argument may be NULL. */
 struct gs_readers *gs_readers_list_registers(const struct gs_rules *rules, const struct gs_aggregate *aggregate);
 
 /* Stores in view->readers the players who may read the aggregate. Does nothing if the type has no `read` rules, or if a
  * durable aggregate has more than GS_READERS_LISTED_MAX readers. The view must not be shared yet, and may be NULL.
- * `aggregate` is required only if view->exists is set. Returns the view, or releases it and returns NULL when out of
- * memory. */
+ * `aggregate` is required only if view->exists is set. Returns the view, or releases it. */
 struct gs_view *gs_readers_attach(const struct gs_rules *rules, const struct gs_aggregate *aggregate,
                                   struct gs_view *view);
 

@@ -39,15 +39,14 @@ static bool continues_rename(const struct gs_schema *current, const struct gs_sc
     return false;
 }
 
-static int add_links(struct gs_slice added, struct gs_arena *arena, struct gs_slice *links) {
+static void add_links(struct gs_slice added, struct gs_arena *arena, struct gs_slice *links) {
     struct gs_buffer all = {0};
     gs_buffer_append(&all, links->bytes, links->length);
     for (struct gs_items each = gs_items_of(added); gs_items_next(&each);) {
         gs_items_set(&all, each.name, each.value);
     }
-    *links = gs_slice_make(all.failed == 0 ? gs_arena_copy(arena, all.bytes, all.length) : NULL, all.length);
+    *links = gs_slice_make(gs_arena_copy(arena, all.bytes, all.length), all.length);
     gs_buffer_close(&all);
-    return links->bytes != NULL ? 0 : GS_ENOMEM;
 }
 
 int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_slice restored,
@@ -56,9 +55,16 @@ int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_
     const struct gs_schema *current = current_schema(core, type);
     /* Another region may hold a value under a former name, although this region has no aggregates of the type yet. */
     const bool may_have_values = has_aggregates || gs_elsewhere_regions(core) > 1;
-    int error = may_have_values || continues_rename(current, proposed) ? gs_schema_links(current, arena, &links) : 0;
-    error = error == 0 && restored.length > 0 ? add_links(restored, arena, &links) : error;
-    error = error == 0 && links.length > 0 ? gs_schema_inherit(proposed, links, arena) : error;
+    if (may_have_values || continues_rename(current, proposed)) {
+        gs_schema_links(current, arena, &links);
+    }
+    if (restored.length > 0) {
+        add_links(restored, arena, &links);
+    }
+    if (links.length > 0) {
+        gs_schema_inherit(proposed, links, arena);
+    }
+    int error = 0;
     for (uint32_t i = 0; i < proposed->count && error == 0; i++) {
         error = admit_nested_rule(proposed, &proposed->fields[i], problem);
     }

@@ -5,7 +5,7 @@
  * data after a second rename, or if it omits `was` (the field's previous name). The map merges by name, so the winner
  * among concurrent schemas inherits it too.
  *
- * All pointers are borrowed. Functions return 0, GS_ENOMEM, or a rejection that `problem` describes. */
+ * All pointers are borrowed. Functions return 0 or a rejection that `problem` describes. */
 #ifndef GS_NODE_CORE_RULES_RENAMES_H
 #define GS_NODE_CORE_RULES_RENAMES_H
 

@@ -241,8 +241,8 @@ static void free_page(struct gs_core *core, struct page *page) {
     free(page);
 }
 
-/* The document that the aggregate has, in the arena; empty if there is none. 0 or GS_ENOMEM. */
-static int copy_document(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_slice *ret_document) {
+/* The document that the aggregate has, in the arena; empty if there is none. */
+static void copy_document(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_slice *ret_document) {
     const struct gs_slice names[2] = {gs_slice_make("schema", 6), gs_slice_make("index", 5)};
     struct gs_buffer value = {0};
     struct gs_buffer index = {0};
@@ -255,48 +255,47 @@ static int copy_document(const struct gs_aggregate *aggregate, struct gs_arena *
     if (value.length > 0 && gs_read_array(&reader, 1) == 1) {
         gs_schema_join(gs_read_value(&reader), gs_slice_make(index.bytes, index.length), &document);
     }
-    bool failed = value.failed != 0 || index.failed != 0 || document.failed != 0;
-    const void *copy = failed ? NULL : gs_arena_copy(arena, document.bytes, document.length);
-    *ret_document = gs_slice_make(copy, copy != NULL ? document.length : 0);
+    const void *copy = gs_arena_copy(arena, document.bytes, document.length);
+    *ret_document = gs_slice_make(copy, document.length);
     gs_buffer_close(&value);
     gs_buffer_close(&index);
     gs_buffer_close(&document);
-    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
-/* 0 or GS_ENOMEM. */
-static int inherit_names(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *rules) {
+static void inherit_names(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *rules) {
     const struct gs_slice name = gs_slice_make(GS_SCHEMA_LINKS, strlen(GS_SCHEMA_LINKS));
     struct gs_buffer links = {0};
     if (gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &name}, &links) == 0) {
-        return 0;
+        return;
     }
-    const void *copy = links.failed != 0 ? NULL : gs_arena_copy(arena, links.bytes, links.length);
-    int error = copy != NULL ? gs_schema_inherit(&rules->schema, gs_slice_make(copy, links.length), arena) : GS_ENOMEM;
+    const void *copy = gs_arena_copy(arena, links.bytes, links.length);
+    gs_schema_inherit(&rules->schema, gs_slice_make(copy, links.length), arena);
     gs_buffer_close(&links);
-    return error;
 }
 
 int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct gs_rules *ret_rules,
                          struct gs_problem *problem) {
     int error = gs_rules_read(gs_rules_entry(state, "schema"), arena, ret_rules, problem);
-    return error != 0
-               ? error
-               : gs_schema_inherit(&ret_rules->schema, gs_map_get(gs_map_get(state, "state"), GS_SCHEMA_LINKS), arena);
+    if (error == 0) {
+        gs_schema_inherit(&ret_rules->schema, gs_map_get(gs_map_get(state, "state"), GS_SCHEMA_LINKS), arena);
+    }
+    return error;
 }
 
-int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
-                  bool *ret_readable) {
+void gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
+                   bool *ret_readable) {
     struct gs_slice document = {0};
     struct gs_problem problem;
-    int error = copy_document(aggregate, arena, &document);
+    copy_document(aggregate, arena, &document);
     *ret_readable = document.length > 0 && gs_rules_read(document, arena, ret_rules, &problem) == 0;
-    return error == 0 && *ret_readable ? inherit_names(aggregate, arena, ret_rules) : error;
+    if (*ret_readable) {
+        inherit_names(aggregate, arena, ret_rules);
+    }
 }
 
-int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
+void gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     if (!gs_slice_is(gs_cell_type(cell), GS_SCHEMA_TYPE)) {
-        return 0;
+        return;
     }
     core->rules->judging.has_schemas = true;
     struct page *old = (struct page *)gs_table_find(&core->rules->types, gs_cell_id(cell));
@@ -309,29 +308,27 @@ int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell) {
     }
     struct page *page = gs_aggregate_exists(cell->aggregate) ? calloc(1, sizeof *page) : NULL;
     struct gs_problem problem;
-    int error = page == NULL ? 0 : gs_rules_load(cell->aggregate, &page->arena, &page->rules, &page->readable);
+    if (page != NULL) {
+        gs_rules_load(cell->aggregate, &page->arena, &page->rules, &page->readable);
+    }
     gs_readers_follow_rules(core, gs_cell_id(cell), cell->version, old != NULL && old->readable ? &old->rules : NULL,
                             page != NULL && page->readable ? &page->rules : NULL);
     if (old != NULL) {
         free_page(core, old);
     }
     if (page == NULL) {
-        return gs_aggregate_exists(cell->aggregate) ? GS_ENOMEM : 0;
+        return;
     }
     page->entry.key = gs_cell_id(cell);
     page->version = cell->version;
     if (page->readable && page->rules.schema.rename_count > 0) {
         gs_cells_invalidate_views(core);
     }
-    if (error == 0 && page->rules.check.length > 0) {
+    if (page->rules.check.length > 0) {
         /* The check compiled when it was written. If it does not compile now, gs_check_judge rejects writes. */
-        error = gs_check_compile(core, page->rules.check, &page->rules.script, &problem) == GS_ENOMEM ? GS_ENOMEM : 0;
+        (void)gs_check_compile(core, page->rules.check, &page->rules.script, &problem);
     }
-    error = error != 0 ? error : gs_table_insert(&core->rules->types, &page->entry);
-    if (error != 0) {
-        free_page(core, page);
-    }
-    return error;
+    gs_table_insert(&core->rules->types, &page->entry);
 }
 
 bool gs_rules_are_current(const struct gs_core *core) {
@@ -350,13 +347,13 @@ bool gs_rules_are_current(const struct gs_core *core) {
     return count == core->rules->types.count;
 }
 
-int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
-                   const struct gs_delta *delta) {
+void gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
+                    const struct gs_delta *delta) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
-    return rules != NULL && rules->counts_gains
-               ? gs_gains_note(&core->rules->gains, &rules->schema, cell->entry.key,
-                               (struct gs_gain_source){event->event_type, event->actor}, delta)
-               : 0;
+    if (rules != NULL && rules->counts_gains) {
+        gs_gains_note(&core->rules->gains, &rules->schema, cell->entry.key,
+                      (struct gs_gain_source){event->event_type, event->actor}, delta);
+    }
 }
 
 void gs_rules_close(struct gs_core *core) {
@@ -389,12 +386,12 @@ static int64_t report_gained(void *context, const struct gs_schema_field *rule, 
     return __builtin_add_overflow(sum, more, &sum) ? INT64_MAX : sum;
 }
 
-int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
-                   const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
-                   struct gs_violations *violations) {
+void gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
+                    const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                    const struct gs_gains *rehearsed, struct gs_violations *violations) {
     const struct gs_rules *rules = gs_rules_find(core, change->aggregate_type);
     if (rules == NULL) {
-        return 0;
+        return;
     }
     GS_LOCAL_MEMORY(local, 256);
     struct gs_buffer name = {.memory = &local.memory};
@@ -402,10 +399,8 @@ int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *cha
     gs_buffer_byte(&name, '/');
     gs_buffer_append(&name, change->aggregate_id.bytes, change->aggregate_id.length);
     struct asker asker = {.core = core, .aggregate = gs_slice_make(name.bytes, name.length), .rehearsed = rehearsed};
-    int error = name.failed != 0 ? GS_ENOMEM
-                                 : gs_schema_judge(&rules->schema, aggregate, delta, report_gained, &asker, violations);
+    gs_schema_judge(&rules->schema, aggregate, delta, report_gained, &asker, violations);
     gs_buffer_close(&name);
-    return error;
 }
 
 int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_result *result) {
@@ -417,11 +412,9 @@ int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_resu
     if (violations->count > 1) {
         snprintf(more, sizeof more, "; and %u more", (unsigned)violations->count - 1);
     }
-    int error = GS_ENOMEM;
-    if (path.failed == 0 && gs_violations_copy(violations, result->arena, &result->violations) == 0) {
-        error = gs_problem_set(&result->problem, GS_ERULE, (const char *)path.bytes, "%s%s%s%s%s", of_all ? "" : "\"",
+    gs_violations_copy(violations, result->arena, &result->violations);
+    int error = gs_problem_set(&result->problem, GS_ERULE, (const char *)path.bytes, "%s%s%s%s%s", of_all ? "" : "\"",
                                (const char *)path.bytes, of_all ? "" : "\" ", violations->items[0].detail, more);
-    }
     gs_buffer_close(&path);
     return error;
 }

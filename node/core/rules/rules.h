@@ -56,9 +56,9 @@ int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct g
                          struct gs_problem *problem);
 
 /* Parses the rules in a gs.schema aggregate into `arena`, without compiling the Lua check. Sets `*ret_readable` to
- * false if the aggregate has no rules, or rules that only a later release understands. Returns 0 or GS_ENOMEM. */
-int gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
-                  bool *ret_readable);
+ * false if the aggregate has no rules, or rules that only a later release understands. */
+void gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
+                   bool *ret_readable);
 
 /* The rules of a type, or NULL. Borrowed until its schema changes. */
 const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice type);
@@ -68,27 +68,25 @@ void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visi
 /* Calls `visit` for each type that has rules, in no order; stops at the first non-zero result and returns it. */
 typedef int (*gs_rules_fn)(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules);
 int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);
-/* Call after each change of an aggregate. If the aggregate holds a type's schema, this reloads that type's rules.
- * Returns 0 or GS_ENOMEM. */
-int gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
-/* Records the delta's counter increases if the aggregate's type has a `maxGain` rule. Call for each applied delta.
- * Returns 0 or GS_ENOMEM. */
-int gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
-                   const struct gs_delta *delta);
+/* Call after each change of an aggregate. If the aggregate holds a type's schema, this reloads that type's rules. */
+void gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
+/* Records the delta's counter increases if the aggregate's type has a `maxGain` rule. Call for each applied delta. */
+void gs_rules_count(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event,
+                    const struct gs_delta *delta);
 /* Checks the invariant that the rules in force match the schema aggregates. */
 bool gs_rules_are_current(const struct gs_core *core);
 void gs_rules_close(struct gs_core *core);
 
 /* Appends to `violations` the rules that a client's delta would break. `rehearsed` has counter increases that are not
- * applied yet but must count toward `maxGain` limits, or is NULL. Returns 0 or GS_ENOMEM. */
-int gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
-                   const struct gs_aggregate *aggregate, const struct gs_delta *delta, const struct gs_gains *rehearsed,
-                   struct gs_violations *violations);
+ * applied yet but must count toward `maxGain` limits, or is NULL. */
+void gs_rules_judge(const struct gs_core *core, const struct gs_write_change *change,
+                    const struct gs_aggregate *aggregate, const struct gs_delta *delta,
+                    const struct gs_gains *rehearsed, struct gs_violations *violations);
 /* Rejects a write with GS_ERULE, and puts all its violations in the result. */
 int gs_rules_refuse(const struct gs_violations *violations, struct gs_write_result *result);
 
 /* Runs GS_COMMAND_CONTRADICTIONS, which validates existing aggregates against a proposed schema. */
-int gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_contradictions_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* Returns the table of recent counter increases, against which `maxGain` rules are checked. */
 struct gs_gains *gs_rules_gains(struct gs_core *core);

@@ -122,7 +122,6 @@ void gs_schema_split(struct gs_slice document, struct gs_buffer *ret_plain, stru
         gs_write_array(ret_index, count);
         copy(ret_index, gs_slice_make(names.bytes, names.length));
     }
-    ret_index->failed = ret_index->failed != 0 ? ret_index->failed : names.failed;
     gs_buffer_close(&names);
 }
 

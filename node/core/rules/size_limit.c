@@ -54,7 +54,7 @@ static struct gs_measured_size *find_slot(struct gs_core *core, const struct gs_
     if (core->rules->sizes == NULL) {
         core->rules->sizes = calloc(SLOTS, sizeof *core->rules->sizes);
     }
-    if (cell == NULL || core->rules->sizes == NULL) {
+    if (cell == NULL) {
         return NULL;
     }
     struct gs_measured_size *slot = &core->rules->sizes[cell->entry.hash % SLOTS];
@@ -77,16 +77,13 @@ static bool may_be_full(const struct sizing *sizing) {
            sizing->memory > MEMORY_FACTOR * sizing->limit;
 }
 
-static int measure(const struct sizing *sizing) {
+static void measure(const struct sizing *sizing) {
     struct gs_measured_size measured = {.hash = sizing->size->hash,
                                         .mono_ms = sizing->mono_ms,
                                         .memory = sizing->memory,
                                         .counted = sizing->size->counted};
-    if (gs_growth_measure_state(sizing->aggregate, &measured.bytes) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_growth_measure_state(sizing->aggregate, &measured.bytes);
     *sizing->size = measured;
-    return 0;
 }
 
 static uint64_t memory_limit(uint64_t json_bytes) {
@@ -153,10 +150,14 @@ static bool has_memory_for_own_entries(const struct sizing *sizing) {
     }
     const bool was_just_full = size->memory > memory_limit(size->bytes) + sizing->tombstone_bytes &&
                                sizing->mono_ms - size->mono_ms < FRESH_MS;
-    return !was_just_full && measure(sizing) == 0 && !exceeds_memory(sizing, size->bytes);
+    if (was_just_full) {
+        return false;
+    }
+    measure(sizing);
+    return !exceeds_memory(sizing, size->bytes);
 }
 
-/* 0 if the state has room for `bytes` more; GS_ETOOBIG or GS_ENOMEM. */
+/* 0 if the state has room for `bytes` more; GS_ETOOBIG. */
 static int check_room(const struct sizing *sizing, size_t bytes) {
     struct gs_measured_size *size = sizing->size;
     if (estimate_size(sizing) + bytes <= sizing->limit) {
@@ -166,9 +167,7 @@ static int check_room(const struct sizing *sizing, size_t bytes) {
         sizing->mono_ms - size->mono_ms < FRESH_MS) {
         return GS_ETOOBIG;
     }
-    if (measure(sizing) != 0) {
-        return GS_ENOMEM;
-    }
+    measure(sizing);
     return size->bytes + bytes <= sizing->limit ? 0 : GS_ETOOBIG;
 }
 
@@ -187,10 +186,10 @@ static int check(struct sizing *sizing) {
     }
     if (growth->removes || sizing->memory < CACHED_MIN) {
         int64_t bytes = 0;
-        const int error = gs_growth_measure(sizing->aggregate, sizing->delta, &bytes);
+        gs_growth_measure(sizing->aggregate, sizing->delta, &bytes);
         growth->added = bytes > 0 ? (size_t)bytes : 0;
-        if (error != 0 || bytes <= 0) {
-            return error;
+        if (bytes <= 0) {
+            return 0;
         }
     }
     return fills_memory ? GS_ETOOBIG : check_room(sizing, growth->added);
@@ -222,10 +221,10 @@ int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, cons
                             .limit = access->has_max_bytes ? access->max_bytes
                                                            : write->limits->of[GS_BUDGET_AGGREGATE_BYTES],
                             .mono_ms = core->mono_ms};
-    int error = gs_growth_estimate(aggregate, delta, &sizing.growth);
+    gs_growth_estimate(aggregate, delta, &sizing.growth);
     result->added_bytes += (uint32_t)(sizing.growth.added + (VALUE_BYTES * sizing.growth.values));
-    if (error != 0 || sizing.limit == 0 || (sizing.growth.added == 0 && !uses_names(delta))) {
-        return error;
+    if (sizing.limit == 0 || (sizing.growth.added == 0 && !uses_names(delta))) {
+        return 0;
     }
     sizing.size = sizing.memory >= CACHED_MIN ? find_slot(core, change) : NULL;
     sizing.size = sizing.size != NULL ? sizing.size : &uncached;
@@ -244,7 +243,7 @@ int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, cons
     const bool is_exempt = rules != NULL && !access->has_max_bytes && sizing.limit >= STRICT_BELOW &&
                            may_be_full(&sizing) && gs_own_entries_cover(rules, write->actor, aggregate, delta) &&
                            has_memory_for_own_entries(&sizing);
-    error = is_exempt ? 0 : check(&sizing);
+    int error = is_exempt ? 0 : check(&sizing);
     if (error != GS_ETOOBIG) {
         sizing.size->added += sizing.growth.added;
         return error;
@@ -260,8 +259,8 @@ int gs_size_limit_check(struct gs_core *core, const struct gs_budget_limits *lim
     const struct gs_tombstones tombstones = gs_aggregate_tombstones(aggregate);
     struct sizing sizing = {.memory = gs_aggregate_unpacked_bytes(aggregate)};
     size_t bytes = 0;
-    if (limit > 0 && gs_growth_measure_state(aggregate, &bytes) != 0) {
-        return GS_ENOMEM;
+    if (limit > 0) {
+        gs_growth_measure_state(aggregate, &bytes);
     }
     bool is_within = bytes <= factor * limit;
     for (int kind = 0; kind < GS_TOMBSTONE_KINDS; kind++) {

@@ -14,8 +14,8 @@ struct gs_core;
 
 /* Checks that a player's change does not grow the aggregate beyond its size limit. The type must have a schema. The
  * limit is the schema's `access.maxBytes`, or else the budget in `write->limits`. A budget of at least 1 MiB does not
- * apply to the player's own entries (own_entries.h). Always sets `result->added_bytes`. Returns 0, GS_ENOMEM, or
- * GS_ETOOBIG after setting the result's `problem` and `exceeds_budget`. */
+ * apply to the player's own entries (own_entries.h). Always sets `result->added_bytes`. Returns 0 or GS_ETOOBIG after
+ * setting the result's `problem` and `exceeds_budget`. */
 int gs_size_limit_admit(struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
                         const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                         struct gs_write_result *result);

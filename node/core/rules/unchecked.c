@@ -66,16 +66,18 @@ static void write_heads(const struct gs_vector *vector, struct gs_buffer *out) {
     }
 }
 
-static int save(struct gs_judging *judging, struct gs_update *update) {
+static void save(struct gs_judging *judging, struct gs_update *update) {
     struct gs_buffer note = {0};
     judging->has_unsaved_rollbacks = false;
     write_heads(&judging->first_rollbacks, &note);
     write_heads(&judging->last_rollbacks, &note);
-    return gs_update_note(update, GS_NOTE_ROLLBACKS, &note);
+    gs_update_note(update, GS_NOTE_ROLLBACKS, &note);
 }
 
-int gs_unchecked_save(struct gs_core *core, struct gs_update *update) {
-    return core->rules->judging.first_rollbacks.count > 0 ? save(&core->rules->judging, update) : 0;
+void gs_unchecked_save(struct gs_core *core, struct gs_update *update) {
+    if (core->rules->judging.first_rollbacks.count > 0) {
+        save(&core->rules->judging, update);
+    }
 }
 
 /* The file can name an origin that a cut has removed from the log. Retention would wait for it for ever. */
@@ -116,5 +118,8 @@ int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked,
             origins[i].last_rollback = last < origins[i].acknowledged ? last : origins[i].acknowledged;
         }
     }
-    return error == 0 && judging->has_unsaved_rollbacks ? save(judging, update) : error;
+    if (error == 0 && judging->has_unsaved_rollbacks) {
+        save(judging, update);
+    }
+    return error;
 }

@@ -11,8 +11,6 @@ struct gs_verdict_origin;
 
 #define GS_NOTE_ROLLBACKS "rollbacks"
 
-/* All functions return 0 or GS_ENOMEM. */
-
 /* Call it for each applied delta of a rollback. */
 int gs_unchecked_notice(struct gs_core *core, const struct gs_delta *delta);
 /* Call it if the event `seq` of `origin` may have deleted the aggregate of `write`, which is concurrent with it. */
@@ -21,7 +19,7 @@ int gs_unchecked_notice_deletion(struct gs_core *core, const struct gs_delta *wr
 /* Reads the contents of the metadata file. */
 int gs_unchecked_restore(struct gs_core *core, struct gs_slice bytes);
 /* Writes the metadata file. Call it with each checkpoint, because a start does not replay the events before it. */
-int gs_unchecked_save(struct gs_core *core, struct gs_update *update);
+void gs_unchecked_save(struct gs_core *core, struct gs_update *update);
 /* Drops the rollbacks that `checked` covers, and the acknowledged ones of other regions. Then reports those that are
  * due in `origins`, whose other members are set. `checked` may be NULL. */
 int gs_unchecked_exchange(struct gs_core *core, const struct gs_vector *checked, struct gs_verdict_origin *origins,

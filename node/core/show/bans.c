@@ -14,11 +14,9 @@ static int visit_cell(const struct gs_core *core, const struct gs_cell *cell, gs
     if (cell->last_group > core->log.stored_group) {
         return 0;
     }
-    int error = gs_aggregate_write_value(cell->aggregate, &state);
-    if (error == 0) {
-        (void)gs_ban_read(gs_cell_id(cell), gs_map_get(gs_slice_make(state.bytes, state.length), GS_BAN_MEMBER), &ban);
-        error = visit(context, gs_cell_id(cell), &ban);
-    }
+    gs_aggregate_write_value(cell->aggregate, &state);
+    (void)gs_ban_read(gs_cell_id(cell), gs_map_get(gs_slice_make(state.bytes, state.length), GS_BAN_MEMBER), &ban);
+    int error = visit(context, gs_cell_id(cell), &ban);
     gs_buffer_close(&state);
     return error;
 }

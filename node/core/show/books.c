@@ -17,8 +17,8 @@ uint64_t gs_core_conflicts_recorded(const struct gs_core *core) {
     return gs_ledger_recorded_count(core);
 }
 
-int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t max, struct gs_buffer *out,
-                            uint64_t *ret_last) {
+void gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t max, struct gs_buffer *out,
+                             uint64_t *ret_last) {
     const struct gs_ledger_entry *entry = gs_ledger_newest(core);
     uint64_t last = after;
     uint32_t count = 0;
@@ -38,16 +38,12 @@ int gs_core_write_conflicts(const struct gs_core *core, uint64_t after, uint32_t
             continue;
         }
         const struct gs_conflict_item item = gs_ledger_report_entry(&report, entry);
-        if (report.error != 0) {
-            break;
-        }
         gs_render_conflict(&item, &page, out);
         last = entry->number;
     }
     gs_json_end_array(out);
     gs_arena_close(&arena);
     *ret_last = last;
-    return report.error != 0 ? report.error : out->failed;
 }
 
 static void write_head(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
@@ -76,7 +72,7 @@ static void write_last_seen(const struct gs_core *core, const gs_public_key *key
     gs_json_null(out, "lastSeenMs");
 }
 
-int gs_core_write_peers(const struct gs_core *core, struct gs_buffer *out) {
+void gs_core_write_peers(const struct gs_core *core, struct gs_buffer *out) {
     struct gs_arena arena = {0};
     struct gs_report report = {.core = core, .arena = &arena};
     gs_json_array(out, NULL);
@@ -97,5 +93,4 @@ int gs_core_write_peers(const struct gs_core *core, struct gs_buffer *out) {
     }
     gs_json_end_array(out);
     gs_arena_close(&arena);
-    return report.error != 0 ? report.error : out->failed;
 }

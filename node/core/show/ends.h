@@ -17,7 +17,7 @@ struct gs_ends {
     bool is_retired; /* this region may receive no further events, although other regions have them */
 };
 
-/* `*ends` must be zeroed, and the caller closes its vector even after a failure. Returns 0, GS_ENOMEM or GS_ETOOBIG. */
+/* `*ends` must be zeroed, and the caller closes its vector even after a failure. Returns 0 or GS_ETOOBIG. */
 int gs_core_find_ends(const struct gs_core *core, struct gs_ends *ends);
 
 #endif

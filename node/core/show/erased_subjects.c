@@ -43,8 +43,8 @@ bool gs_cell_quotes_erased(const struct gs_core *core, const struct gs_cell *cel
     if (!gs_slice_is(gs_cell_type(cell), GS_VIOLATION_TYPE)) {
         return false;
     }
+    gs_aggregate_write_value(cell->aggregate, &state);
     bool quotes =
-        gs_aggregate_write_value(cell->aggregate, &state) != 0 ||
         (gs_violation_subject(gs_map_get(gs_slice_make(state.bytes, state.length), "violation"), &subject) &&
          (gs_erasure_has(core, subject.type, subject.id) || gs_core_hides_actor(core, subject.actor, subject.clock)));
     gs_buffer_close(&state);

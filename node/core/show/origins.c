@@ -15,6 +15,7 @@
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/push.h"
 #include "node/core/replica.h"
 #include "node/core/rules/judging.h"
 #include "node/core/show/report.h"
@@ -96,7 +97,7 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
     const struct gs_core *core = report->core;
     struct gs_origin_name *names = gs_report_array(report, core->origins.count, sizeof *names);
     const struct gs_merged_runs *merges = NULL;
-    for (uint32_t i = 0; names != NULL && i < core->origins.count; i++) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *state = core->origins.list[i];
         names[i].origin = state->origin;
         names[i].key = state->key;
@@ -104,9 +105,7 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
         names[i].is_inherited = gs_closing_inherits(core, &state->origin, &core->origins.self->origin);
         memcpy(names[i].region, state->region, sizeof names[i].region);
         gs_core_write_name(core, &state->origin, names[i].name, sizeof names[i].name);
-        if (gs_merged_read(core, &state->origin, report->arena, &names[i].merged) != 0) {
-            report->error = GS_ENOMEM;
-        }
+        gs_merged_read(core, &state->origin, report->arena, &names[i].merged);
         names[i].merged.next = merges; /* so that gs_past_merges finds the list at the last name */
         merges = names[i].merged.keeps_ids ? &names[i].merged : merges;
         const struct gs_decision *decision = gs_decision_find(core, &state->origin);
@@ -128,7 +127,7 @@ static struct gs_origin_name *list_names(struct gs_report *report) {
 struct gs_origins_result gs_origins_report(struct gs_report *report) {
     const struct gs_origin_name *names = list_names(report);
     return (struct gs_origins_result){
-        .names = names, .count = names != NULL ? report->core->origins.count : 0, .shard = report->core->config.shard};
+        .names = names, .count = report->core->origins.count, .shard = report->core->config.shard};
 }
 
 /* Nothing is stable while a trusted region has never written, because its first events may be on their way. */
@@ -149,20 +148,19 @@ static int add_copies(const struct gs_core *core, struct gs_command *command) {
     int error = gs_copies_vector(core, command->request.origins.stored_in, &copied);
     if (error == 0 && copied.count > 0) {
         result->copied.heads = gs_arena_copy(&command->arena, copied.heads, copied.count * sizeof *copied.heads);
-        result->copied.count = result->copied.heads != NULL ? copied.count : 0;
-        error = result->copied.heads != NULL ? 0 : GS_ENOMEM;
+        result->copied.count = copied.count;
     }
     gs_vector_close(&copied);
     return error;
 }
 
-int gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_origins_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_ORIGINS);
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_origin_name *names = list_names(&report);
-    uint32_t count = names != NULL ? core->origins.count : 0;
+    uint32_t count = core->origins.count;
     command->result.origins = (struct gs_origins_result){.names = names, .count = count, .shard = core->config.shard};
-    command->error = report.error != 0 ? report.error : add_stability(core, names, count);
+    command->error = add_stability(core, names, count);
     command->result.origins.final_ms = final_ms(core);
     if (command->request.origins.stored_in > 0) {
         gs_copies_name_regions(core, &command->result.origins);
@@ -170,8 +168,14 @@ int gs_origins_command(struct gs_core *core, struct gs_command *command, struct 
     if (command->request.origins.stored_in > 1 && command->error == 0) {
         gs_copies_watch(core);
         command->error = add_copies(core, command);
-        command->error = command->error != 0 ? command->error : gs_elsewhere_ask(core, update);
+        command->error = command->error != 0 ? command->error : gs_push_flush(core, update);
+        if (command->error == 0) {
+            gs_elsewhere_ask(core, update);
+        }
     }
-    return command->request.origins.verdicts != NULL && command->error == 0 ? gs_judging_command(core, command, update)
-                                                                            : gs_update_answer(update, command);
+    if (command->request.origins.verdicts != NULL && command->error == 0) {
+        gs_judging_command(core, command, update);
+        return;
+    }
+    gs_update_answer(update, command);
 }

@@ -62,7 +62,7 @@ static const struct gs_table_entry *publishable(struct gs_core *core, const stru
 }
 
 /* What is stored already may be kept by the request threads for the next reader. */
-static int publish_stored(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+static void publish_stored(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     for (uint32_t i = 0; i < command->request.read.count; i++) {
         const struct gs_table_entry *entry =
             publishable(core, &command->request.read.keys[i], command->result.read.views[i]);
@@ -70,12 +70,8 @@ static int publish_stored(struct gs_core *core, struct gs_command *command, stru
             continue;
         }
         struct gs_view *view = gs_view_retain(command->result.read.views[i]);
-        if (gs_update_publish(update, view, entry->key) != 0) {
-            gs_view_release(view);
-            return GS_ENOMEM;
-        }
+        gs_update_publish(update, view, entry->key);
     }
-    return 0;
 }
 
 /* The aggregate that a key names, and a view that may lack its document; the aggregate is NULL where nothing was ever
@@ -98,7 +94,7 @@ static const struct gs_aggregate *find_whole(struct gs_core *core, const struct 
     return cell != NULL ? cell->aggregate : NULL;
 }
 
-static int read_entries(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+static void read_entries(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     const struct gs_read_key *key = &command->request.read.keys[0];
     const struct gs_rules *rules = gs_rules_find(core, key->aggregate_type);
     const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
@@ -114,29 +110,26 @@ static int read_entries(struct gs_core *core, struct gs_command *command, struct
     if (cell != NULL) {
         cell->warm->loaded_mono_ms = 0;
     }
-    return gs_group_answer(core, command, group, update);
+    gs_group_answer(core, command, group, update);
 }
 
-static int read_readers(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+static void read_readers(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     const struct gs_read_request *read = &command->request.read;
     const struct gs_slice type = read->keys[0].aggregate_type;
     const struct gs_slice id = read->keys[0].aggregate_id;
     const struct gs_cell *cell = gs_cell_find(core, type, id);
     uint8_t key[GS_CELL_KEY_MAX];
     struct gs_view *view = gs_view_new(gs_cell_key(type, id, key), (struct gs_slice){0}, (struct gs_slice){0});
-    if (view != NULL) {
-        view->readers = gs_readers_among(gs_rules_find(core, type), id, gs_access_state(core, type, id), read->players,
-                                         read->player_count);
-    }
+    view->readers = gs_readers_among(gs_rules_find(core, type), id, gs_access_state(core, type, id), read->players,
+                                     read->player_count);
     if (cell != NULL) {
         cell->warm->loaded_mono_ms = 0;
     }
     command->result.read.views[0] = view;
-    command->error = view != NULL && view->readers != NULL ? 0 : GS_ENOMEM;
-    return gs_group_answer(core, command, cell != NULL ? cell->last_group : 0, update);
+    gs_group_answer(core, command, cell != NULL ? cell->last_group : 0, update);
 }
 
-static int read_earlier(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+static void read_earlier(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     struct gs_document document = *command->request.read.earlier;
     const struct gs_rules *rules = gs_rules_find(core, document.type);
     struct gs_buffer json = {0};
@@ -144,17 +137,13 @@ static int read_earlier(struct gs_core *core, struct gs_command *command, struct
     document.region = core->origins.self->region;
     document.home = gs_home_region(core, document.type, document.id);
     document.schema = rules != NULL ? &rules->schema : NULL;
-    if (gs_document_write(&document, gs_registry_namer(core), &json) == 0) {
-        command->result.read.views[0] = gs_view_new(gs_cell_key(document.type, document.id, key),
-                                                    gs_slice_make(json.bytes, json.length), (struct gs_slice){0});
-    }
+    gs_document_write(&document, gs_registry_namer(core), &json);
+    command->result.read.views[0] = gs_view_new(gs_cell_key(document.type, document.id, key),
+                                                gs_slice_make(json.bytes, json.length), (struct gs_slice){0});
     gs_buffer_close(&json);
-    command->error = command->result.read.views[0] != NULL ? 0 : GS_ENOMEM;
-    if (command->error == 0) {
-        command->result.read.views[0]->exists = gs_aggregate_is_visible(document.aggregate);
-        command->result.read.views[0]->version = document.version;
-    }
-    return gs_update_answer(update, command);
+    command->result.read.views[0]->exists = gs_aggregate_is_visible(document.aggregate);
+    command->result.read.views[0]->version = document.version;
+    gs_update_answer(update, command);
 }
 
 /* Ends a player's read of several aggregates as soon as their views exceed the size of a response. The service cuts
@@ -172,42 +161,36 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
     GS_ASSERT_KIND(command, GS_COMMAND_READ);
     if (command->request.read.region.length > 0) {
         command->result.read.failover = gs_failover_find(core, command->request.read.region);
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return 0;
     }
-    int lost = 0;
-    if (gs_cold_holds_keys(core, command, command->request.read.keys, command->request.read.count, update, &lost) ||
-        lost != 0) { /* first: it brings the home, too */
-        return lost;
-    }
-    if (gs_home_holds_read(core, command, update, &lost)) {
-        return lost;
+    /* The load comes first, because it brings the home, too. */
+    if (gs_cold_holds_keys(core, command, command->request.read.keys, command->request.read.count, update) ||
+        gs_home_holds_read(core, command, update)) {
+        return 0;
     }
     size_t size = command->request.read.count * sizeof(struct gs_view *);
     struct gs_view **views = gs_arena_alloc(&command->arena, size + 1);
     uint64_t group = 0;
     command->result.read.level = 1;
-    command->error = views != NULL ? 0 : GS_ENOMEM;
-    if (views != NULL) {
-        memset(views, 0, size);
-        command->result.read.views = views;
-    }
-    if (views != NULL && command->request.read.earlier != NULL) {
-        return read_earlier(core, command, update);
+    memset(views, 0, size);
+    command->result.read.views = views;
+    if (command->request.read.earlier != NULL) {
+        read_earlier(core, command, update);
+        return 0;
     }
     for (uint32_t i = 0; i < command->request.read.count && gs_expiry_any(core); i++) {
         const struct gs_read_key *key = &command->request.read.keys[i];
-        if (gs_expiry_check(core, gs_cell_find(core, key->aggregate_type, key->aggregate_id)) != 0) {
-            command->error = GS_ENOMEM;
-            (void)gs_update_answer(update, command);
-            return GS_ENOMEM;
-        }
+        gs_expiry_check(core, gs_cell_find(core, key->aggregate_type, key->aggregate_id));
     }
-    command->error = command->error != 0 ? command->error : gs_access_admit_read(core, command);
+    command->error = gs_access_admit_read(core, command);
     if (command->error == 0 && command->request.read.players != NULL) {
-        return read_readers(core, command, update);
+        read_readers(core, command, update);
+        return 0;
     }
     if (command->error == 0 && command->request.read.entries != NULL) {
-        return read_entries(core, command, update);
+        read_entries(core, command, update);
+        return 0;
     }
     uint64_t bytes = 0;
     for (uint32_t i = 0; command->error == 0 && i < command->request.read.count; i++) {
@@ -217,13 +200,15 @@ int gs_read_command(struct gs_core *core, struct gs_command *command, struct gs_
         command->error = command->error != 0 ? command->error : count_view(command, views[i], &bytes);
     }
     if (command->error != 0) {
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return 0;
     }
-    int error = publish_stored(core, command, update);
-    return error != 0 ? error : gs_group_answer(core, command, group, update);
+    publish_stored(core, command, update);
+    gs_group_answer(core, command, group, update);
+    return 0;
 }
 
-/* "type/id", which is how the names are ordered: the first of the page is the first name after it. NULL: no memory. */
+/* "type/id", which is how the names are ordered: the first of the page is the first name after it. */
 static const uint8_t *list_key(const struct gs_list_request *request, struct gs_arena *arena, size_t *ret_length) {
     struct gs_slice type = request->type;
     struct gs_slice prefix = request->prefix;
@@ -231,14 +216,12 @@ static const uint8_t *list_key(const struct gs_list_request *request, struct gs_
     struct gs_slice after = at_prefix ? prefix : request->after;
     uint8_t *key = gs_arena_alloc(arena, type.length + 1 + after.length + 1);
     *ret_length = type.length + 1 + after.length + (at_prefix ? 1 : 0);
-    if (key != NULL) {
-        memcpy(key, type.bytes, type.length);
-        key[type.length] = '/';
-        if (after.length > 0) {
-            memcpy(key + type.length + 1, after.bytes, after.length);
-        }
+    memcpy(key, type.bytes, type.length);
+    key[type.length] = '/';
+    if (after.length > 0) {
+        memcpy(key + type.length + 1, after.bytes, after.length);
     }
-    if (key != NULL && at_prefix) { /* the greatest below it: no id has such a byte */
+    if (at_prefix) { /* the greatest below it: no id has such a byte */
         key[*ret_length - 2]--;
         key[*ret_length - 1] = 0xff;
     }
@@ -261,33 +244,44 @@ uint32_t gs_list_limit(const struct gs_command *command) {
     return command->request.list.limit < LIST_MAX ? command->request.list.limit : LIST_MAX;
 }
 
-static int begin_page(struct gs_command *command, uint32_t capacity) {
+static void begin_page(struct gs_command *command, uint32_t capacity) {
     command->result.list.views = gs_arena_alloc(&command->arena, capacity * sizeof(struct gs_view *));
-    command->result.list.used_names = gs_arena_alloc(&command->arena, capacity * sizeof(struct gs_slice));
-    return command->result.list.views != NULL && command->result.list.used_names != NULL ? 0 : GS_ENOMEM;
+    command->result.list.extras = gs_arena_alloc(&command->arena, capacity * sizeof(struct gs_slice));
+    command->result.list.updated = gs_arena_alloc(&command->arena, capacity * sizeof(gs_hlc));
 }
 
-static int list_used_names(struct gs_core *core, struct gs_command *command, struct gs_slice id,
-                           struct gs_slice *ret_json) {
+static void copy_fields(const struct gs_schema *schema, struct gs_command *command) {
+    struct gs_list_result *page = &command->result.list;
+    page->fields = gs_arena_alloc(&command->arena, schema->count * sizeof *page->fields);
+    for (page->field_count = 0; page->field_count < schema->count; page->field_count++) {
+        struct gs_schema_field *field = &page->fields[page->field_count];
+        *field = (struct gs_schema_field){};
+        gs_path_copy(&schema->fields[page->field_count].path, &command->arena, &field->path);
+    }
+}
+
+/* Visiting all fields would unpack the aggregate, so the service does that with a copy. */
+static void add_extras(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint32_t index) {
     const struct gs_slice type = command->request.list.type;
     const struct gs_rules *rules = gs_rules_find(core, type);
-    const struct gs_aggregate *aggregate = NULL;
-    if (gs_volatile_ttl_ms(core, type) > 0) {
-        const struct gs_volatile_cell *cell = gs_volatile_find(core, type, id);
-        aggregate = cell != NULL ? cell->aggregate : NULL;
-    } else {
-        const struct gs_cell *cell = gs_cell_find(core, type, id);
-        aggregate = cell != NULL ? cell->aggregate : NULL;
-    }
-    struct gs_buffer json = {0};
+    const bool is_volatile = gs_volatile_ttl_ms(core, type) > 0;
+    const struct gs_volatile_cell *brief = is_volatile ? gs_volatile_find(core, type, id) : NULL;
+    struct gs_cell *cell = is_volatile ? NULL : gs_cell_find(core, type, id);
+    const struct gs_aggregate *aggregate = brief != NULL ? brief->aggregate : cell != NULL ? cell->aggregate : NULL;
+    aggregate = aggregate != NULL ? aggregate : core->cells.empty;
+    struct gs_buffer extra = {0};
     struct gs_report report = {.core = core, .arena = &command->arena};
-    int error = gs_aggregate_write_used_names(aggregate != NULL ? aggregate : core->cells.empty,
-                                              rules != NULL ? &rules->schema : NULL, &json);
-    if (error == 0) {
-        *ret_json = gs_report_slice(&report, gs_slice_make(json.bytes, json.length));
+    if (command->request.list.with_states) {
+        gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &extra);
+    } else {
+        gs_aggregate_write_used_names(aggregate, rules != NULL ? &rules->schema : NULL, &extra);
     }
-    gs_buffer_close(&json);
-    return error != 0 ? error : report.error;
+    command->result.list.extras[index] = gs_report_slice(&report, gs_contents_of(&extra));
+    command->result.list.updated[index] = cell != NULL ? cell->updated : 0;
+    if (cell != NULL && cell->aggregate != NULL) {
+        gs_cell_recount(core, cell); /* the aggregate caches parts of its encoding */
+    }
+    gs_buffer_close(&extra);
 }
 
 static int add_item(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint64_t *group) {
@@ -296,20 +290,22 @@ static int add_item(struct gs_core *core, struct gs_command *command, struct gs_
     uint8_t level = 0;
     int error = take_view(core, request->type, id, &request->fields, &page->views[page->view_count], group, &level);
     page->view_count += error == 0 ? 1 : 0;
-    return error == 0 && request->with_names
-               ? list_used_names(core, command, id, &page->used_names[page->view_count - 1])
-               : error;
+    const bool has_extras = request->with_names || request->with_states;
+    if (error == 0 && has_extras) {
+        add_extras(core, command, id, page->view_count - 1);
+    }
+    return error;
 }
 
-int gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
-                  const char *next, uint64_t group, struct gs_update *update) {
+void gs_list_found(struct gs_core *core, struct gs_command *command, const struct gs_read_key *keys, uint32_t count,
+                   const char *next, uint64_t group, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_LIST);
-    command->error = begin_page(command, count);
+    begin_page(command, count);
     for (uint32_t i = 0; i < count && command->error == 0; i++) {
         command->error = add_item(core, command, keys[i].aggregate_id, &group);
     }
     command->result.list.next = gs_slice_make(next, next != NULL ? strlen(next) : 0);
-    return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
+    gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }
 
 /* `group`: what is shown, or is shown no more, may be lost until that is stored. */
@@ -317,8 +313,11 @@ static int add_items(struct gs_core *core, struct gs_command *command, uint64_t 
     uint32_t limit = gs_list_limit(command);
     size_t length = 0;
     const uint8_t *key = list_key(&command->request.list, &command->arena, &length);
-    if (key == NULL || begin_page(command, limit) != 0) {
-        return GS_ENOMEM;
+    const struct gs_list_request *request = &command->request.list;
+    const struct gs_rules *rules = request->with_states ? gs_rules_find(core, request->type) : NULL;
+    begin_page(command, limit);
+    if (rules != NULL) {
+        copy_fields(&rules->schema, command);
     }
     struct gs_order_place place;
     struct gs_slice last = {0};
@@ -327,7 +326,13 @@ static int add_items(struct gs_core *core, struct gs_command *command, uint64_t 
     struct gs_slice id = id_in(command, gs_order_after(listed, gs_slice_make(key, length), &place));
     struct gs_list_result *page = &command->result.list;
     size_t bytes = strlen("{\"items\":["); /* of the response so far */
-    while (id.length > 0 && page->view_count < limit && bytes < LIST_BYTES_MAX) {
+    struct gs_report report = {.core = core, .arena = &command->arena};
+    const bool ids_only = command->request.list.ids_only;
+    page->ids = ids_only ? gs_arena_alloc(&command->arena, limit * sizeof *page->ids) : NULL;
+    for (; ids_only && id.length > 0 && page->id_count < limit; id = id_in(command, gs_order_next(listed, &place))) {
+        last = page->ids[page->id_count++] = gs_report_slice(&report, id);
+    }
+    while (!ids_only && id.length > 0 && page->view_count < limit && bytes < LIST_BYTES_MAX) {
         if (listed == &core->cells.listed && core->stats.cold > 0 &&
             gs_cell_find(core, command->request.list.type, id)->aggregate == NULL) {
             GS_ASSERT(page->view_count > 0);
@@ -338,18 +343,17 @@ static int add_items(struct gs_core *core, struct gs_command *command, uint64_t 
             return error;
         }
         bytes += page->views[page->view_count - 1]->json.length + (page->view_count > 1 ? 1 : 0);
-        bytes += command->request.list.with_names ? page->used_names[page->view_count - 1].length : 0;
+        bytes += request->with_names || request->with_states ? page->extras[page->view_count - 1].length : 0;
         last = id;
         id = id_in(command, gs_order_next(listed, &place));
     }
-    struct gs_report report = {.core = core, .arena = &command->arena};
     page->next = id.length > 0 ? gs_report_slice(&report, last) : (struct gs_slice){0};
-    return report.error;
+    return 0;
 }
 
 /* Names have a '/' behind the type, so all those of a type lie between the type with a '/' and with what comes next. */
-int gs_list_count(const struct gs_core *core, const struct gs_list_request *request, struct gs_arena *arena,
-                  uint64_t *ret_count) {
+void gs_list_count(const struct gs_core *core, const struct gs_list_request *request, struct gs_arena *arena,
+                   uint64_t *ret_count) {
     static const struct gs_slice own[2] = {{(const uint8_t *)"gs.", 3}, {(const uint8_t *)"gs/", 3}};
     struct gs_slice type = request->type;
     struct gs_slice prefix = request->prefix;
@@ -357,14 +361,11 @@ int gs_list_count(const struct gs_core *core, const struct gs_list_request *requ
     const struct gs_order *listed = is_volatile ? gs_volatile_listed(core) : &core->cells.listed;
     if (type.length == 0) {
         *ret_count = listed->count - gs_order_count(listed, own[0], own[1]);
-        return 0;
+        return;
     }
     size_t length = 0;
     const uint8_t *first = list_key(request, arena, &length);
     uint8_t *last = gs_arena_alloc(arena, type.length + 1 + prefix.length + 1);
-    if (first == NULL || last == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(last, type.bytes, type.length);
     last[type.length] = '/';
     if (prefix.length > 0) {
@@ -373,20 +374,16 @@ int gs_list_count(const struct gs_core *core, const struct gs_list_request *requ
     last[type.length + 1 + prefix.length] = 0xff;
     *ret_count =
         gs_order_count(listed, gs_slice_make(first, length), gs_slice_make(last, type.length + 1 + prefix.length + 1));
-    return 0;
 }
 
 /* Names are in their order: behind a type's '/' comes what is greater than all of its aggregates. */
-static int add_types(struct gs_command *command, const struct gs_order *listed, bool is_volatile) {
+static void add_types(struct gs_command *command, const struct gs_order *listed, bool is_volatile) {
     struct gs_order_place place;
     const struct gs_table_entry *entry = gs_order_after(listed, gs_slice_make("", 0), &place);
     while (entry != NULL && !command->result.list.has_more_types) {
         const uint8_t *slash = memchr(entry->key.bytes, '/', entry->key.length);
         size_t length = slash != NULL ? (size_t)(slash - entry->key.bytes) : entry->key.length;
         uint8_t *last = gs_arena_alloc(&command->arena, length + 1);
-        if (last == NULL) {
-            return GS_ENOMEM;
-        }
         memcpy(last, entry->key.bytes, length);
         last[length] = '/' + 1;
         bool is_shown = length < 3 || memcmp(last, "gs.", 3) != 0;
@@ -399,10 +396,9 @@ static int add_types(struct gs_command *command, const struct gs_order *listed, 
         }
         entry = gs_order_after(listed, gs_slice_make(last, length + 1), &place);
     }
-    return 0;
 }
 
-static int add_diagnosis(const struct gs_core *core, struct gs_command *command) {
+static void add_diagnosis(const struct gs_core *core, struct gs_command *command) {
     static const char prefix[] = GS_SCHEMA_TYPE "/";
     const size_t length = sizeof prefix - 1;
     struct gs_list_result *result = &command->result.list;
@@ -411,14 +407,14 @@ static int add_diagnosis(const struct gs_core *core, struct gs_command *command)
     for (; entry != NULL && entry->key.length > length && memcmp(entry->key.bytes, prefix, length) == 0;
          entry = gs_order_after(&core->cells.listed, entry->key, &place)) {
         const void *type = gs_arena_copy(&command->arena, entry->key.bytes + length, entry->key.length - length);
-        result->has_more_types = result->has_more_types || type == NULL || result->type_count == GS_TYPES_MAX;
+        result->has_more_types = result->has_more_types || result->type_count == GS_TYPES_MAX;
         if (result->has_more_types) {
             break;
         }
         result->types[result->type_count++] = (struct gs_type_count){.type = {type, entry->key.length - length}};
     }
     result->largest = gs_arena_copy(&command->arena, &core->cells.largest, sizeof core->cells.largest);
-    for (size_t i = 0; result->largest != NULL && i < GS_LARGEST_MAX; i++) {
+    for (size_t i = 0; i < GS_LARGEST_MAX; i++) {
         struct gs_large *item = &result->largest->items[i];
         const char *id = item->name + strcspn(item->name, "/");
         const struct gs_cell *cell =
@@ -427,40 +423,41 @@ static int add_diagnosis(const struct gs_core *core, struct gs_command *command)
                 : NULL;
         item->bytes = cell != NULL && cell->listed ? item->bytes : 0;
     }
-    return result->largest != NULL ? 0 : GS_ENOMEM;
 }
 
-static int list_types(const struct gs_core *core, struct gs_command *command) {
+static void list_types(const struct gs_core *core, struct gs_command *command) {
     command->result.list.types = gs_arena_alloc(&command->arena, GS_TYPES_MAX * sizeof *command->result.list.types);
-    if (command->result.list.types == NULL) {
-        return GS_ENOMEM;
+    add_types(command, &core->cells.listed, false);
+    add_types(command, gs_volatile_listed(core), true);
+    if (command->request.list.is_diagnosis) {
+        add_diagnosis(core, command);
     }
-    int error = add_types(command, &core->cells.listed, false);
-    error = error != 0 ? error : add_types(command, gs_volatile_listed(core), true);
-    return error == 0 && command->request.list.is_diagnosis ? add_diagnosis(core, command) : error;
 }
 
-int gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_list_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_LIST);
     if (command->request.list.where_count > 0 || command->request.list.order.length > 0) {
-        return gs_index_command(core, command, update);
+        gs_index_command(core, command, update);
+        return;
     }
     if (command->request.list.count_only || command->request.list.types_only) {
-        command->error = command->request.list.types_only ? list_types(core, command)
-                                                          : gs_list_count(core, &command->request.list, &command->arena,
-                                                                          &command->result.list.count);
-        return gs_group_answer(core, command, 0, update);
+        if (command->request.list.types_only) {
+            list_types(core, command);
+        } else {
+            gs_list_count(core, &command->request.list, &command->arena, &command->result.list.count);
+        }
+        /* A list at a moment looks in the log for the deletion that has emptied a type. */
+        gs_group_answer(core, command, command->request.list.with_states ? core->cells.unlisted_group : 0, update);
+        return;
     }
     size_t length = 0;
-    int lost = 0;
     const uint8_t *key = list_key(&command->request.list, &command->arena, &length);
     struct gs_list_request page = command->request.list;
     page.limit = gs_list_limit(command);
-    if (key != NULL &&
-        (gs_cold_holds_page(core, command, &page, gs_slice_make(key, length), update, &lost) || lost != 0)) {
-        return lost;
+    if (!page.ids_only && gs_cold_holds_page(core, command, &page, gs_slice_make(key, length), update)) {
+        return;
     }
     uint64_t group = gs_volatile_ttl_ms(core, command->request.list.type) > 0 ? 0 : core->cells.unlisted_group;
     command->error = add_items(core, command, &group);
-    return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
+    gs_group_answer(core, command, command->error == 0 ? group : 0, update);
 }

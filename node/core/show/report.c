@@ -5,25 +5,16 @@
 
 #include <string.h>
 
-static void *checked(struct gs_report *report, void *memory) {
-    if (memory == NULL) {
-        report->error = GS_ENOMEM;
-    }
-    return memory;
-}
-
 void *gs_report_array(struct gs_report *report, size_t count, size_t size) {
-    void *items = checked(report, gs_arena_alloc(report->arena, count * size));
-    return items != NULL ? memset(items, 0, count * size) : NULL;
+    return memset(gs_arena_alloc(report->arena, count * size), 0, count * size);
 }
 
 struct gs_slice gs_report_slice(struct gs_report *report, struct gs_slice bytes) {
-    const void *copy = checked(report, gs_arena_copy(report->arena, bytes.bytes, bytes.length));
-    return gs_slice_make(copy, copy != NULL ? bytes.length : 0);
+    return gs_slice_make(gs_arena_copy(report->arena, bytes.bytes, bytes.length), bytes.length);
 }
 
 const char *gs_report_text(struct gs_report *report, const char *text) {
-    return text != NULL ? checked(report, gs_arena_copy(report->arena, text, strlen(text) + 1)) : NULL;
+    return text != NULL ? gs_arena_copy(report->arena, text, strlen(text) + 1) : NULL;
 }
 
 struct gs_origin_label gs_report_origin(const struct gs_report *report, const gs_origin *origin) {

@@ -1,5 +1,4 @@
-/* Copies the core's data into a result. Everything that these functions return is in the report's arena. If memory is
- * exhausted, they set `error` and return NULL or an empty value, so the caller checks `error` once, at the end. */
+/* Copies the core's data into a result. Everything that these functions return is in the report's arena. */
 #ifndef GS_NODE_CORE_SHOW_REPORT_H
 #define GS_NODE_CORE_SHOW_REPORT_H
 
@@ -12,13 +11,12 @@ struct gs_core;
 struct gs_report {
     const struct gs_core *core;
     struct gs_arena *arena;
-    int error; /* 0 or GS_ENOMEM */
 };
 
 /* Returns `count` items that are filled with zeros. */
 void *gs_report_array(struct gs_report *report, size_t count, size_t size);
 struct gs_slice gs_report_slice(struct gs_report *report, struct gs_slice bytes);
-/* Copies the string into the report's arena. Returns NULL if `text` is NULL, or when out of memory. */
+/* Copies the string into the report's arena. Returns NULL if `text` is NULL. */
 const char *gs_report_text(struct gs_report *report, const char *text);
 struct gs_origin_label gs_report_origin(const struct gs_report *report, const gs_origin *origin);
 /* Copies a version vector into the report's arena, with names instead of origin ids. Omits an origin if it is closed

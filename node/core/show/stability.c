@@ -109,17 +109,17 @@ static void look_at_erasure(const struct gs_core *core, const struct gs_cell *ce
     }
 }
 
-int gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_stability_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_STABILITY);
     const struct gs_read_key *key = &command->request.stability.key;
-    int lost = 0;
-    if (gs_cold_holds_keys(core, command, key, 1, update, &lost) || lost != 0) {
-        return lost;
+    if (gs_cold_holds_keys(core, command, key, 1, update)) {
+        return;
     }
     const struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);
     if (cell == NULL || cell->version == 0) {
         command->error = GS_ENOTFOUND;
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
     struct gs_stability_result *result = &command->result.stability;
     struct explanation all = {.core = core,
@@ -134,12 +134,12 @@ int gs_stability_command(struct gs_core *core, struct gs_command *command, struc
         .is_compacted = !cell->unclean,
         .undecided_forks = core->stats.forks,
     };
-    int error = result->holders != NULL ? look_at_origins(&all) : GS_ENOMEM;
+    int error = look_at_origins(&all);
     error = error != 0 ? error : look_at_keys(&all);
     if (error == 0 && cell->erased) {
         look_at_erasure(core, cell, result);
     }
-    command->error = error != 0 ? error : all.report.error;
+    command->error = error;
     /* It speaks of what may not be stored yet, and nobody sees that before it is. */
-    return gs_group_answer(core, command, command->error == 0 ? cell->last_group : 0, update);
+    gs_group_answer(core, command, command->error == 0 ? cell->last_group : 0, update);
 }

@@ -48,8 +48,8 @@ struct gs_peer_report gs_status_report_peer(struct gs_report *report, const stru
     struct gs_vector past = {0};
     const struct gs_peer_state *link = gs_members_link(core, &trusted->key);
     const struct gs_member_entry *entry = gs_members_find(core, &trusted->key);
-    if (link == NULL && gs_stable_known(core, &trusted->key, &past) != 0) {
-        report->error = GS_ENOMEM;
+    if (link == NULL) {
+        (void)gs_stable_known(core, &trusted->key, &past);
     }
     const struct gs_vector *told = link != NULL ? &link->told : &past;
     const char *known = entry != NULL && entry->member.address_count > 0 ? entry->member.addresses[0] : "";
@@ -140,7 +140,6 @@ static void report_counters(struct gs_report *report, struct gs_status_result *r
     };
     result->counters = gs_arena_copy(report->arena, counters, sizeof counters);
     result->counter_count = sizeof counters / sizeof counters[0];
-    report->error = result->counters == NULL ? GS_ENOMEM : report->error;
 }
 
 static void report_origins(struct gs_report *report, struct gs_status_result *result) {
@@ -157,9 +156,7 @@ static void report_origins(struct gs_report *report, struct gs_status_result *re
  * and its bookkeeping is not compacted. */
 static struct gs_acknowledged report_acknowledged(struct gs_report *report, const struct gs_trust_entry *trusted) {
     struct gs_vector known = {0};
-    if (gs_stable_known(report->core, &trusted->key, &known) != 0) {
-        report->error = GS_ENOMEM;
-    }
+    (void)gs_stable_known(report->core, &trusted->key, &known);
     const struct gs_acknowledged region = {.region = gs_report_text(report, trusted->region),
                                            .was_heard = known.count > 0,
                                            .lacks = lag_events(report->core, &known),
@@ -182,13 +179,13 @@ static void report_regions(struct gs_report *report, struct gs_status_result *re
     }
 }
 
-int gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_status_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_STATUS);
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_status_result *result = &command->result.status;
     struct gs_vector stable = {0};
     (void)gs_detector_judge(core);
-    report.error = gs_stable_vector(core, &stable) != 0 ? GS_ENOMEM : 0;
+    (void)gs_stable_vector(core, &stable);
     bool located = core->config.location != NULL && core->config.location[0] != '\0';
     *result = (struct gs_status_result){
         .region = gs_report_text(&report, core->origins.self->region),
@@ -210,6 +207,5 @@ int gs_status_command(struct gs_core *core, struct gs_command *command, struct g
     report_origins(&report, result);
     report_counters(&report, result);
     report_regions(&report, result);
-    command->error = report.error;
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }

@@ -10,10 +10,10 @@
 #include "node/core/drain/drain.h"
 #include "node/core/forks/fork_decision.h"
 #include "node/core/forks/fork_import.h"
-#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/jobs/jobs.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/acting.h"
@@ -115,7 +115,8 @@ static void advise_force(const struct gs_core *core, struct gs_trouble *trouble)
         const struct gs_trust_entry *peer = &core->config.trust->entries[i];
         if (gs_suspension_needs_force(core, &peer->key)) {
             REMEDY(trouble,
-                   "start %s, or see docs/runbook.md, \"A new incarnation cannot vote\": this region grants no lease "
+                   "start %s, or see docs/operations/runbook.md, \"A new incarnation cannot vote\": this region grants "
+                   "no lease "
                    "and does not vote until globalstate suspend %s --force",
                    peer->region, peer->region);
         }
@@ -253,7 +254,7 @@ static void explain_snapshot(const struct gs_core *core, struct gs_trouble *trou
     if (trouble != NULL && error[0] != '\0') {
         DETAIL(trouble, "this region is loading a snapshot, and an attempt has failed: %s", error);
         REMEDY(trouble, "the region tries each peer in turn, and GET /sync shows its progress; if there is none, see "
-                        "docs/runbook.md, \"A region needs a snapshot\"");
+                        "docs/operations/runbook.md, \"A region needs a snapshot\"");
     }
 }
 
@@ -293,7 +294,7 @@ static void add_left_behind(struct list *list) {
     } else {
         REMEDY(trouble,
                "this region loads a snapshot once %s has all of this region's events; if that does not happen, see "
-               "docs/runbook.md, \"A region needs a snapshot\"",
+               "docs/operations/runbook.md, \"A region needs a snapshot\"",
                awaited->region);
     }
     explain_snapshot(list->core, trouble);
@@ -386,12 +387,13 @@ static void add_version(struct list *list, const struct gs_trust_entry *peer) {
     trouble->harmless = rejected == NULL && !gs_forms_are_too_new(list->core, peer);
     DETAIL(trouble, "%s: %s", peer->region, notice);
     if (rejected == NULL) {
-        REMEDY(trouble, "upgrade the regions in the order described in docs/upgrading.md");
+        REMEDY(trouble, "upgrade the regions in the order described in docs/operations/upgrading.md");
     } else {
         const char *own = list->core->origins.self->region;
         const bool is_behind = rejected->admission.oldest > list->core->config.reads;
         REMEDY(trouble,
-               "upgrade %s to the version of %s, because only consecutive releases replicate; see docs/upgrading.md",
+               "upgrade %s to the version of %s, because only consecutive releases replicate; see "
+               "docs/operations/upgrading.md",
                is_behind ? own : peer->region, is_behind ? peer->region : own);
     }
 }
@@ -429,7 +431,7 @@ static void add_launch(struct list *list) {
                      : "an `initial` amount can count twice, homes are unavailable, and named grants cannot be spent",
            keeper.why);
     REMEDY(trouble,
-           "start %s, or remove the regions that have never run from the trust files; see docs/runbook.md, "
+           "start %s, or remove the regions that have never run from the trust files; see docs/operations/runbook.md, "
            "\"Some regions have never started\"",
            region);
 }
@@ -521,7 +523,8 @@ static void add_rejected(struct list *list, const struct gs_trust_entry *peer) {
             DETAIL(trouble, "%s rejects a write of this region, so no later write of this region is replicated to it",
                    peer->region);
             REMEDY(trouble,
-                   "keep this region's store, and read the reason in GET /quarantine of %s; see docs/runbook.md, "
+                   "keep this region's store, and read the reason in GET /quarantine of %s; see "
+                   "docs/operations/runbook.md, "
                    "\"Peers reject a region's writes\"",
                    peer->region);
         }
@@ -536,8 +539,8 @@ static void add_differs(struct list *list, const struct gs_trust_entry *peer) {
                "this region and %s have different states for the same events, and the last comparison could not repair "
                "them",
                peer->region);
-        REMEDY(trouble,
-               "run globalstate sync --mode full --watch in both regions; see docs/runbook.md, \"Replicas differ\"");
+        REMEDY(trouble, "run globalstate sync --mode full --watch in both regions; see docs/operations/runbook.md, "
+                        "\"Replicas differ\"");
     }
 }
 
@@ -547,7 +550,7 @@ static void add_lost_state(struct list *list) {
         DETAIL(trouble, "a checkpointed state is missing or damaged, and its history cannot rebuild it: requests for "
                         "that aggregate fail");
         REMEDY(trouble, "the node rebuilds all states if its log is complete or another region is connected; see "
-                        "docs/runbook.md, \"A checkpoint is damaged\"");
+                        "docs/operations/runbook.md, \"A checkpoint is damaged\"");
     }
 }
 
@@ -555,9 +558,12 @@ static void add_overdue_timers(struct list *list) {
     const uint64_t count = list->core->stats.timers_overdue;
     struct gs_trouble *trouble = count > 0 ? add(list, "timers_overdue", "") : NULL;
     if (trouble != NULL) {
-        DETAIL(trouble, "timers are more than a minute overdue: currently %llu", (unsigned long long)count);
-        REMEDY(trouble, "GET /timers shows each timer's home, and in that region its last error; see docs/runbook.md, "
-                        "\"Timers are overdue\"");
+        DETAIL(trouble, "%llu %s more than a minute overdue", (unsigned long long)count,
+               count == 1 ? "timer is" : "timers are");
+        REMEDY(
+            trouble,
+            "GET /timers shows each timer's home, and in that region its last error; see docs/operations/runbook.md, "
+            "\"Timers are overdue\"");
     }
 }
 
@@ -577,9 +583,8 @@ static void add_awaited_expiry(struct list *list, const struct gs_trust_entry *p
                "writes to aggregates with an expiry time are rejected until %s has acknowledged this region's start",
                peer->region);
     } else {
-        DETAIL(trouble,
-               "expired aggregates wait for %s, so gs.expired is delayed and their ids cannot be reused: currently %u",
-               peer->region, (unsigned)count);
+        DETAIL(trouble, "%u expired %s for %s, which delays gs.expired and the reuse of ids", (unsigned)count,
+               count == 1 ? "aggregate waits" : "aggregates wait", peer->region);
     }
     if (gs_suspension_is_possible(core, &peer->key)) {
         REMEDY(trouble, "start or reconnect %s, or stop it and run globalstate suspend %s --stopped", peer->region,
@@ -615,7 +620,7 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
                    unlinked);
         } else {
             REMEDY(trouble, "wait for GS_CLOSE_AFTER with all regions linked; a region with a revoked key must also "
-                            "be retired; see docs/runbook.md, \"Writes fail for lack of a home\"");
+                            "be retired; see docs/operations/runbook.md, \"Writes fail for lack of a home\"");
         }
     } else if (trouble != NULL) {
         trouble->patience_ms = GS_HOME_SILENCE_MS;
@@ -623,7 +628,8 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
                "%s is unreachable: writes fail if they need one of its homes or a new id that is assigned to it, and "
                "the timers in its homes do not run here",
                holder->region);
-        REMEDY(trouble, "start %s, or check the network; see docs/runbook.md, \"Writes fail for lack of a home\"",
+        REMEDY(trouble,
+               "start %s, or check the network; see docs/operations/runbook.md, \"Writes fail for lack of a home\"",
                holder->region);
     }
     if (trouble != NULL && is_suspension_of(list, holder->region)) {
@@ -631,7 +637,8 @@ static bool add_holder(struct list *list, const struct gs_origin_state *origin) 
                list->suspension.heir);
     } else if (trouble != NULL && gs_suspension_is_possible(core, &holder->key)) {
         REMEDY(trouble,
-               "start %s, check the network, or run globalstate suspend %s; see docs/runbook.md, \"Writes fail for "
+               "start %s, check the network, or run globalstate suspend %s; see docs/operations/runbook.md, \"Writes "
+               "fail for "
                "lack of a home\"",
                holder->region, holder->region);
     }
@@ -651,7 +658,8 @@ static void add_homes(struct list *list) {
     if (trouble != NULL) {
         trouble->patience_ms = AGREEMENT_MS;
         DETAIL(trouble, "%s has not yet confirmed that a type has homes: writes of that type fail", awaited);
-        REMEDY(trouble, "start or retire %s, or withdraw the homes; see docs/homes.md, \"Enable or disable homes\"",
+        REMEDY(trouble,
+               "start or retire %s, or withdraw the homes; see docs/guides/homes.md, \"Enable or disable homes\"",
                awaited);
     }
     bool is_explained = awaited != NULL;
@@ -666,7 +674,8 @@ static void add_homes(struct list *list) {
     if (trouble != NULL) {
         trouble->patience_ms = AGREEMENT_MS;
         DETAIL(trouble, "new aggregates with homes can fail: %s", keeper.why);
-        REMEDY(trouble, "start or upgrade %s; see docs/runbook.md, \"Writes fail for lack of a home\"", keeper.awaited);
+        REMEDY(trouble, "start or upgrade %s; see docs/operations/runbook.md, \"Writes fail for lack of a home\"",
+               keeper.awaited);
     }
 }
 
@@ -688,12 +697,10 @@ static void add_lost_writes(struct list *list) {
     struct gs_trouble *trouble = count > 0 ? add(list, "writes_lost", list->core->origins.self->region) : NULL;
     if (trouble != NULL) {
         trouble->harmless = trouble->is_notice = true;
-        DETAIL(trouble,
-               "acknowledged writes were removed from a region's log, which can be another region's, and not applied "
-               "again: currently %u",
-               (unsigned)count);
+        DETAIL(trouble, "%u acknowledged %s lost, for example in the suspension of a region", (unsigned)count,
+               count == 1 ? "write was" : "writes were");
         REMEDY(trouble, "run globalstate forks repeat, and confirm or dismiss those that remain; see "
-                        "docs/runbook.md, \"Review the writes that a suspension lost\"");
+                        "docs/operations/runbook.md, \"Review the writes that a suspension lost\"");
     }
 }
 
@@ -749,12 +756,12 @@ static void add_peer(struct list *list, const struct gs_trust_entry *peer) {
         lacking > 0 && !list->rejects && !list->returns ? add(list, "behind", peer->region) : NULL;
     if (trouble != NULL) {
         trouble->patience_ms = BEHIND_MS;
-        DETAIL(trouble, "this region is missing events that %s has%s: currently %llu", peer->region,
-               link->has_lost ? ", although no longer in its log" : "", (unsigned long long)lacking);
+        DETAIL(trouble, "this region is missing %llu event%s that %s has%s", (unsigned long long)lacking,
+               lacking == 1 ? "" : "s", peer->region, link->has_lost ? ", although no longer in its log" : "");
         REMEDY(trouble,
                link->has_lost
                    ? "another region's log may have the events; otherwise this region needs a snapshot, loaded "
-                     "automatically or by an operator: see docs/runbook.md, \"A region needs a snapshot\""
+                     "automatically or by an operator: see docs/operations/runbook.md, \"A region needs a snapshot\""
                    : "the region catches up automatically unless there is another fault; globalstate status reports "
                      "the replication lag and its cause");
     }
@@ -814,8 +821,8 @@ bool gs_core_has_joined(const struct gs_core *core, struct gs_vector *aim) {
         theirs = theirs == NULL && told->count > 0 ? told : theirs;
         attainable = attainable || gs_vector_covers(told, aim);
     }
-    if (theirs != NULL && (aim->count == 0 || !attainable) && gs_vector_copy(aim, theirs) != 0) {
-        return false;
+    if (theirs != NULL && (aim->count == 0 || !attainable)) {
+        gs_vector_copy(aim, theirs);
     }
     return aim->count > 0 ? gs_vector_covers(&core->log.stored, aim) : !unheard;
 }

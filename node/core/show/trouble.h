@@ -11,7 +11,7 @@
 
 struct gs_core;
 
-enum { GS_TROUBLES_MAX = 24, GS_TROUBLE_DETAIL_MAX = 240, GS_TROUBLE_REMEDY_MAX = 240 };
+enum { GS_TROUBLES_MAX = 24, GS_TROUBLE_DETAIL_MAX = 240, GS_TROUBLE_REMEDY_MAX = 256 };
 
 struct gs_trouble {
     char code[24];                       /* a stable identifier, such as "held" or "peer_dead" */

@@ -56,8 +56,8 @@ void gs_givings_note_erased(struct gs_core *core, const struct gs_cell *cell) {
         const struct gs_comparison *c = gs_compares_at(core, i);
         struct gs_giving *giving = c != NULL ? c->giving : NULL;
         if (giving != NULL && giving->written && gs_giving_find_erased(giving, cell->entry.key) == NULL) {
-            (void)gs_array_grow(NULL, &giving->erased, giving->erased_count, &giving->erased_capacity, 8,
-                                sizeof *giving->erased);
+            gs_array_grow(NULL, &giving->erased, giving->erased_count, &giving->erased_capacity, 8,
+                          sizeof *giving->erased);
             giving->erased[giving->erased_count++] = (struct gs_giving_erased){cell, cell->version, cell->updated};
         }
     }

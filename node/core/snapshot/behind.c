@@ -8,14 +8,13 @@
 
 #include <string.h>
 
-int gs_behind_begin(struct gs_core *core, struct gs_behind *behind) {
+void gs_behind_begin(struct gs_core *core, struct gs_behind *behind) {
     gs_behind_close(behind);
     gs_rng_bytes(&core->rng, &behind->session, sizeof behind->session);
-    int error = gs_vector_copy(&behind->heads, gs_base_heads(core));
-    for (uint32_t i = 0; error == 0 && i < behind->heads.count; i++) {
+    gs_vector_copy(&behind->heads, gs_base_heads(core));
+    for (uint32_t i = 0; i < behind->heads.count; i++) {
         behind->total += behind->heads.heads[i].seq;
     }
-    return error;
 }
 
 void gs_behind_close(struct gs_behind *behind) {
@@ -38,22 +37,22 @@ static const struct gs_head *next_head(struct gs_behind *behind) {
     return behind->at < behind->heads.count ? &behind->heads.heads[behind->at] : NULL;
 }
 
-int gs_behind_step(struct gs_core *core, struct gs_behind *behind, gs_peer peer, struct gs_update *update) {
+void gs_behind_step(struct gs_core *core, struct gs_behind *behind, gs_peer peer, struct gs_update *update) {
     uint64_t waited_ms = core->mono_ms - behind->asked_mono_ms;
     if (behind->state != GS_BEHIND_RUNNING) {
-        return 0;
+        return;
     }
     const struct gs_head *head = next_head(behind);
     if (head == NULL) {
         behind->state = GS_BEHIND_SHOWN;
-        return 0;
+        return;
     }
     if (behind->asked) {
         behind->state = waited_ms >= GS_BEHIND_ANSWER_MS ? GS_BEHIND_SILENT : GS_BEHIND_RUNNING;
-        return 0;
+        return;
     }
     if (behind->asked_mono_ms > 0 && waited_ms < GS_BEHIND_PAUSE_MS) {
-        return 0;
+        return;
     }
     const struct gs_snapshot question = {.op = GS_SNAPSHOT_RANGE,
                                          .session = behind->session,
@@ -62,7 +61,7 @@ int gs_behind_step(struct gs_core *core, struct gs_behind *behind, gs_peer peer,
                                          .until = head->seq};
     behind->asked = true;
     behind->asked_mono_ms = core->mono_ms;
-    return gs_snapshot_send(peer, &question, update);
+    gs_snapshot_send(peer, &question, update);
 }
 
 /* One batch: does it go on where the last one ended, and, if it is the last, end as the snapshot says? */

@@ -41,10 +41,10 @@ struct gs_behind {
     uint64_t asked_mono_ms;
 };
 
-/* Begins, with the heads of our log's base. 0 or GS_ENOMEM. */
-int gs_behind_begin(struct gs_core *core, struct gs_behind *behind);
-/* Asks the peer for more, if it is time to. 0 or GS_ENOMEM. */
-int gs_behind_step(struct gs_core *core, struct gs_behind *behind, gs_peer peer, struct gs_update *update);
+/* Begins, with the heads of our log's base. */
+void gs_behind_begin(struct gs_core *core, struct gs_behind *behind);
+/* Asks the peer for more, if it is time to. */
+void gs_behind_step(struct gs_core *core, struct gs_behind *behind, gs_peer peer, struct gs_update *update);
 /* The peer's answer, if it is to our question. */
 void gs_behind_records(struct gs_core *core, struct gs_behind *behind, const struct gs_snapshot *answer);
 /* Goes on where it is, with another peer. */

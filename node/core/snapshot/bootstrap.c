@@ -120,19 +120,22 @@ static int lies(struct gs_core *core, const char *what, struct gs_update *update
     }
     core->stats.snapshots_refused++;
     int error = fail(core, what, 0);
-    return error != 0 ? error : gs_update_drop(update, link);
+    if (error == 0) {
+        gs_update_drop(update, link);
+    }
+    return error;
 }
 
-static int ask(struct gs_core *core, struct gs_snapshot *question, struct gs_update *update) {
+static void ask(struct gs_core *core, struct gs_snapshot *question, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     question->session = bootstrap->session;
     bootstrap->asked = true;
     bootstrap->question = question->op;
     bootstrap->asked_mono_ms = core->mono_ms;
-    return gs_snapshot_send(bootstrap->link, question, update);
+    gs_snapshot_send(bootstrap->link, question, update);
 }
 
-static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
+static void begin_with(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_snapshot question = {.op = GS_SNAPSHOT_ASK};
     const uint64_t extra_ms = gs_vector_lacking(&core->log.stored, &peer->told) / EVENTS_PER_MS;
@@ -142,7 +145,7 @@ static int begin_with(struct gs_core *core, const struct gs_peer_state *peer, st
     memcpy(bootstrap->region, peer->region, sizeof bootstrap->region);
     gs_rng_bytes(&core->rng, &bootstrap->session, sizeof bootstrap->session);
     bootstrap->phase = GS_BOOTSTRAP_ASKING;
-    return ask(core, &question, update);
+    ask(core, &question, update);
 }
 
 /* A peer whose log no longer has what we lack can help with a snapshot only, however little it is. */
@@ -156,26 +159,26 @@ static bool is_useful(const struct gs_core *core, const struct gs_peer_state *pe
     return !is_avoided(core->bootstrap, &peer->key) && gs_vector_lacking(&core->log.stored, &peer->told) >= least;
 }
 
-int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+void gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     if (bootstrap->active || bootstrap->over || core->mode.recovering) {
-        return 0;
+        return;
     }
     if (!is_empty(core)) {
         bootstrap->over = true;
-        return 0;
+        return;
     }
     if ((core->mode.waiting_for_peers && !gs_start_awaits_only_clocks(core)) ||
         gs_waits_count(core, GS_LINE_BACKLOG) > 0 || !is_useful(core, peer)) {
-        return 0;
+        return;
     }
     bootstrap->active = true;
     bootstrap->began_mono_ms = core->mono_ms;
     core->mode.waiting_for_peers = true;
     gs_start_wait_for_snapshot(core);
     core->stats.started = false;
-    int error = gs_jobs_begin_bootstrap(core, peer->region);
-    return error != 0 ? error : begin_with(core, peer, update);
+    gs_jobs_begin_bootstrap(core, peer->region);
+    begin_with(core, peer, update);
 }
 
 static struct gs_compare_prefix wire_prefix(const struct gs_digest_prefix *prefix) {
@@ -198,8 +201,8 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
     uint64_t log = events * GS_BOOTSTRAP_EVENT_BYTES;
     if (!peer->has_lost && bootstrap->staged.tree.root == NULL && answer->bytes + besides / 2 >= log) {
         const struct gs_snapshot end = {.op = GS_SNAPSHOT_END, .session = bootstrap->session};
-        int error = gs_snapshot_send(bootstrap->link, &end, update);
-        return error != 0 ? error : give_up(core, "the log is smaller than a snapshot", update);
+        gs_snapshot_send(bootstrap->link, &end, update);
+        return give_up(core, "the log is smaller than a snapshot", update);
     }
     bootstrap->keys.has_last_page = !gs_keys_are_paged(core, peer);
     bootstrap->root = *answer;
@@ -207,7 +210,8 @@ static int take_root(struct gs_core *core, const struct gs_peer_state *peer, str
     bootstrap->phase = GS_BOOTSTRAP_FETCHING;
     bootstrap->second_mono_ms = 0;
     const struct gs_bootstrap_node top = {.hash = answer->root, .count = answer->leaves};
-    return gs_bootstrap_push(bootstrap, &top);
+    gs_bootstrap_push(bootstrap, &top);
+    return 0;
 }
 
 static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
@@ -222,12 +226,11 @@ static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, st
         bootstrap->chunks++;
         core->stats.snapshot_chunks++;
         bootstrap->staged_bytes += stage.length;
-        return gs_update_stage(update, &stage);
+        gs_update_stage(update, &stage);
+        return 0;
     }
     gs_buffer_close(&stage);
-    return error == GS_ENOMEM
-               ? error
-               : lies(core, "a chunk of the peer's snapshot does not match the signed root hash", update);
+    return lies(core, "a chunk of the peer's snapshot does not match the signed root hash", update);
 }
 
 static int take_part(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
@@ -238,7 +241,7 @@ static int take_part(struct gs_core *core, const struct gs_snapshot *answer, str
     gs_snapshot_parts_add(&bootstrap->parts_hash, answer->body);
     gs_buffer_append(&bootstrap->besides, answer->body.bytes, answer->body.length);
     bootstrap->parts++;
-    return bootstrap->besides.failed;
+    return 0;
 }
 
 /* The next part of the leaf. The last one is not full, and ends with the signature of the chunk that all make. */
@@ -253,8 +256,8 @@ static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer
     }
     gs_buffer_append(leaf, answer->body.bytes, answer->body.length);
     bootstrap->leaf_parts++;
-    if (leaf->failed != 0 || answer->body.length == GS_SNAPSHOT_PART_BYTES) {
-        return leaf->failed;
+    if (answer->body.length == GS_SNAPSHOT_PART_BYTES) {
+        return 0;
     }
     if (leaf->length < sizeof chunk.signature) {
         return lies(core, "the peer sent an aggregate without a signature", update);
@@ -269,23 +272,24 @@ static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer
 
 /* What was asked for is more than a chunk: it is opened, or is one leaf. Of those parts are asked for when no other
  * answer is to come. */
-static int take_large(struct gs_bootstrap *bootstrap) {
+static void take_large(struct gs_bootstrap *bootstrap) {
     struct gs_bootstrap_node node = bootstrap->asked_nodes[0];
     if (node.count == 1 && bootstrap->ahead_count == 0) {
         bootstrap->in_parts = true;
         bootstrap->leaf_parts = 0;
-        return 0;
+        return;
     }
     node.open = node.count > 1;
     node.alone = node.count == 1;
-    return gs_bootstrap_push(bootstrap, &node);
+    gs_bootstrap_push(bootstrap, &node);
 }
 
 /* END: it cannot, or this is more than a chunk. */
 static int take_end(struct gs_core *core, enum gs_snapshot_end end, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     if (end == GS_SNAPSHOT_LARGE && bootstrap->question == GS_SNAPSHOT_WANT) {
-        return take_large(bootstrap);
+        take_large(bootstrap);
+        return 0;
     }
     const char *busy =
         bootstrap->phase == GS_BOOTSTRAP_ASKING
@@ -363,41 +367,41 @@ static bool is_chunk(const struct gs_bootstrap *bootstrap, const struct gs_boots
 }
 
 /* Chunks beyond the one that is asked for, as long as that is what comes next. */
-static int ask_ahead(struct gs_core *core, struct gs_update *update) {
+static void ask_ahead(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t max = bootstrap->rate > 0 ? 1 : GS_SNAPSHOT_AHEAD; /* under a cap they would come all at once */
-    int error = 0;
     if (bootstrap->asked_nodes[0].alone) {
-        return 0;
+        return;
     }
-    while (error == 0 && bootstrap->asked && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->node_count > 0 &&
+    while (bootstrap->asked && bootstrap->question == GS_SNAPSHOT_WANT && bootstrap->node_count > 0 &&
            bootstrap->ahead_count < max) {
         gs_bootstrap_prefer_schemas(bootstrap);
         const struct gs_bootstrap_node *node = &bootstrap->nodes[bootstrap->node_count - 1];
         if (!is_chunk(bootstrap, node)) {
-            return 0;
+            return;
         }
         struct gs_compare_prefix prefix = wire_prefix(&node->prefix);
         const struct gs_snapshot question = {
             .op = GS_SNAPSHOT_WANT, .session = bootstrap->session, .count = 1, .prefixes = &prefix};
         bootstrap->ahead[bootstrap->ahead_count++] = *node;
         bootstrap->node_count--;
-        error = gs_snapshot_send(bootstrap->link, &question, update);
+        gs_snapshot_send(bootstrap->link, &question, update);
     }
-    return error;
 }
 
 static int ask_leaf_part(struct gs_core *core, struct gs_update *update) {
     const struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t part = bootstrap->root.part_count + bootstrap->leaf_parts;
     struct gs_snapshot question = {.op = GS_SNAPSHOT_PART, .part = part};
-    return bootstrap->leaf_parts < GS_SNAPSHOT_LEAF_PARTS_MAX && part < GS_SNAPSHOT_PARTS_MAX
-               ? ask(core, &question, update)
-               : give_up(core, "an aggregate is too large for a snapshot", update);
+    if (bootstrap->leaf_parts >= GS_SNAPSHOT_LEAF_PARTS_MAX || part >= GS_SNAPSHOT_PARTS_MAX) {
+        return give_up(core, "an aggregate is too large for a snapshot", update);
+    }
+    ask(core, &question, update);
+    return 0;
 }
 
 /* The next subtree: a chunk, or several that are opened at once. */
-static int ask_next(struct gs_core *core, struct gs_update *update) {
+static void ask_next(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_compare_prefix prefixes[GS_SNAPSHOT_OPEN_MAX];
     struct gs_snapshot question = {.op = GS_SNAPSHOT_WANT, .prefixes = prefixes};
@@ -417,7 +421,7 @@ static int ask_next(struct gs_core *core, struct gs_update *update) {
         question.op = GS_SNAPSHOT_OPEN;
     }
     bootstrap->asked_count = question.count;
-    return ask(core, &question, update);
+    ask(core, &question, update);
 }
 
 static bool may_ask(const struct gs_core *core) {
@@ -427,12 +431,12 @@ static bool may_ask(const struct gs_core *core) {
 }
 
 /* Somebody else's word on the same cut, if there is somebody. */
-static int ask_second(struct gs_core *core, struct gs_update *update) {
+static void ask_second(struct gs_core *core, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     uint32_t weight = bootstrap->second_asked ? GS_BOOTSTRAP_UNANSWERED : 1;
     uint64_t patience = bootstrap->second_asked ? GS_COMPARE_ANSWER_MS : GS_BOOTSTRAP_SECOND_MS;
     if (bootstrap->confirmed || core->mono_ms - bootstrap->second_mono_ms < patience) {
-        return 0;
+        return;
     }
     /* The peers take turns, because one of them may never reach the cut, as a retired region does not. One that
      * has not responded may still be rebuilding states, and keeps its turn until the transfer is complete. */
@@ -455,10 +459,10 @@ static int ask_second(struct gs_core *core, struct gs_update *update) {
         bootstrap->second_mono_ms = core->mono_ms;
         bootstrap->second_tries += bootstrap->phase == GS_BOOTSTRAP_CONFIRMING ? weight : 0;
         memcpy(bootstrap->second_region, peer->region, sizeof bootstrap->second_region);
-        return gs_comparison_send(&session, &question, update);
+        gs_comparison_send(&session, &question, update);
+        return;
     }
     bootstrap->second_link = 0;
-    return 0;
 }
 
 int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct gs_compare *answer,
@@ -478,9 +482,9 @@ int gs_bootstrap_second(struct gs_core *core, struct gs_peer_state *peer, struct
     }
     const struct gs_comparison session = {.peer = peer->id, .session = answer->session};
     struct gs_compare end = {.op = GS_COMPARE_END, .end = GS_COMPARE_DONE};
-    int error = gs_comparison_send(&session, &end, update);
-    if (error != 0 || !gs_vector_covers(&answer->vector, &bootstrap->root.vector)) {
-        return error; /* it is not there yet */
+    gs_comparison_send(&session, &end, update);
+    if (!gs_vector_covers(&answer->vector, &bootstrap->root.vector)) {
+        return 0; /* it is not there yet */
     }
     struct gs_attestation attestation = {
         .key = peer->key, .vector = &bootstrap->root.vector, .root = answer->root, .count = answer->leaves};
@@ -509,18 +513,15 @@ static int install(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer remains = {0};
     (void)gs_besides_read(gs_slice_make(bootstrap->besides.bytes, bootstrap->besides.length), &besides); /* was tried */
     gs_buffer_append(&remains, besides.remains.bytes, besides.remains.length);
-    error = gs_update_note(update, GS_NOTE_REMAINS, &remains);
-    struct gs_core_install *installation = error == 0 ? calloc(1, sizeof *installation) : NULL;
-    if (installation == NULL) {
-        return GS_ENOMEM;
-    }
-    error = gs_vector_copy(&installation->heads, &bootstrap->root.vector);
+    gs_update_note(update, GS_NOTE_REMAINS, &remains);
+    struct gs_core_install *installation = calloc(1, sizeof *installation);
+    gs_vector_copy(&installation->heads, &bootstrap->root.vector);
     installation->clock = clock;
     installation->besides = bootstrap->besides;
     bootstrap->besides = (struct gs_buffer){0};
     update->install = installation;
     bootstrap->phase = GS_BOOTSTRAP_INSTALLING;
-    return error;
+    return 0;
 }
 
 /* All states are there: then the rest, then the other member's word. */
@@ -541,7 +542,8 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
     }
     if (bootstrap->phase == GS_BOOTSTRAP_BESIDES && bootstrap->parts < bootstrap->root.part_count) {
         struct gs_snapshot question = {.op = GS_SNAPSHOT_PART, .part = bootstrap->parts};
-        return ask(core, &question, update);
+        ask(core, &question, update);
+        return 0;
     }
     if (bootstrap->phase == GS_BOOTSTRAP_BESIDES) {
         if (memcmp(&bootstrap->parts_hash, &bootstrap->root.parts, GS_HASH_SIZE) != 0) {
@@ -551,7 +553,8 @@ static int go_on(struct gs_core *core, struct gs_update *update) {
             return 0;
         }
         if (!bootstrap->keys.has_last_page) {
-            return ask(core, &(struct gs_snapshot){.op = GS_SNAPSHOT_PAGE}, update);
+            ask(core, &(struct gs_snapshot){.op = GS_SNAPSHOT_PAGE}, update);
+            return 0;
         }
         bootstrap->phase = GS_BOOTSTRAP_CONFIRMING;
     }
@@ -574,7 +577,8 @@ static int look_for_sender(struct gs_core *core, struct gs_update *update) {
         const struct gs_peer_state *peer = &core->peers.list[(next + i) % core->peers.count];
         heard += peer->heard ? 1 : 0;
         if (is_useful(core, peer)) {
-            return begin_with(core, peer, update);
+            begin_with(core, peer, update);
+            return 0;
         }
     }
     const int error = heard > 0 ? give_up(core, "no remaining peer can provide a snapshot", update) : 0;
@@ -598,16 +602,24 @@ int gs_bootstrap_tick(struct gs_core *core, struct gs_update *update) {
     if (bootstrap->phase == GS_BOOTSTRAP_ASKING) {
         return 0;
     }
-    int error = ask_second(core, update);
-    if (error != 0 || !may_ask(core)) {
-        return error;
+    ask_second(core, update);
+    int error = 0;
+    if (!may_ask(core)) {
+        return 0;
     }
     if (!bootstrap->asked) {
-        error = bootstrap->in_parts         ? ask_leaf_part(core, update)
-                : bootstrap->node_count > 0 ? ask_next(core, update)
-                                            : go_on(core, update);
+        if (bootstrap->in_parts) {
+            error = ask_leaf_part(core, update);
+        } else if (bootstrap->node_count > 0) {
+            ask_next(core, update);
+        } else {
+            error = go_on(core, update);
+        }
     }
-    return error == 0 ? ask_ahead(core, update) : error;
+    if (error == 0) {
+        ask_ahead(core, update);
+    }
+    return error;
 }
 
 void gs_bootstrap_peer_down(struct gs_core *core, uint64_t link) {

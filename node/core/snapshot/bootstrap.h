@@ -71,7 +71,7 @@ void gs_core_install_free(struct gs_core_install *install);
 
 void gs_bootstrap_close(struct gs_core *core);
 /* A peer has told what it has: an empty node may begin. */
-int gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
+void gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update);
 int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct gs_snapshot *answer,
                         struct gs_update *update);
 /* A root for a comparison that is not known here: the other member's, if it is. */
@@ -88,9 +88,9 @@ int gs_bootstrap_installed(struct gs_core *core, int error, struct gs_update *up
 uint32_t gs_bootstrap_percent(const struct gs_core *core);
 const char *gs_bootstrap_stage(const struct gs_core *core);
 
-/* bootstrap_tree.c: looks at subtrees of the root; pushes what the stage lacks. 0, GS_ENOMEM, GS_EFORMAT: what was sent
- * does not fit what is verified. */
-int gs_bootstrap_push(struct gs_bootstrap *bootstrap, const struct gs_bootstrap_node *node);
+/* bootstrap_tree.c: looks at subtrees of the root; pushes what the stage lacks. 0, GS_EFORMAT: what was sent does not
+ * fit what is verified. */
+void gs_bootstrap_push(struct gs_bootstrap *bootstrap, const struct gs_bootstrap_node *node);
 int gs_bootstrap_take_nodes(struct gs_bootstrap *bootstrap, const struct gs_snapshot *nodes);
 /* Stages a chunk with a verified signature, and appends its record to `ret_stage`. GS_EGAP: It was not expected. */
 int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chunk, struct gs_buffer *ret_stage);

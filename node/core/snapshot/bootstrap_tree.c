@@ -34,24 +34,21 @@ static struct gs_digest_entry staged_at(const struct gs_digest_tree *tree, const
     return entries[nibble];
 }
 
-int gs_bootstrap_push(struct gs_bootstrap *bootstrap, const struct gs_bootstrap_node *node) {
+void gs_bootstrap_push(struct gs_bootstrap *bootstrap, const struct gs_bootstrap_node *node) {
     struct gs_digest_entry staged = staged_at(&bootstrap->staged.tree, &node->prefix);
     if (staged.count == node->count && memcmp(&staged.hash, &node->hash, GS_HASH_SIZE) == 0 && node->count > 0) {
         bootstrap->done_leaves += node->count;
-        return 0;
+        return;
     }
-    int error = gs_array_reserve((void **)&bootstrap->nodes, &bootstrap->node_capacity, bootstrap->node_count,
-                                 sizeof *bootstrap->nodes);
-    if (error == 0) {
-        bootstrap->nodes[bootstrap->node_count++] = *node;
-    }
-    return error;
+    gs_array_reserve((void **)&bootstrap->nodes, &bootstrap->node_capacity, bootstrap->node_count,
+                     sizeof *bootstrap->nodes);
+    bootstrap->nodes[bootstrap->node_count++] = *node;
 }
 
 static int note_name(void *context, const struct gs_digest_leaf *leaf) {
     struct gs_buffer *names = context;
     gs_write_bin(names, leaf->name.bytes, leaf->name.length);
-    return names->failed;
+    return 0;
 }
 
 /* What the stage has below a prefix where there is nothing, or something else: taken out, also on the disk. */
@@ -69,7 +66,7 @@ static int clear_below(struct gs_bootstrap *bootstrap, const struct gs_digest_pr
         if (keep != NULL && gs_digest_tree_find(keep, &path, &found)) {
             continue;
         }
-        error = gs_staged_remove(&bootstrap->staged, &path, name);
+        gs_staged_remove(&bootstrap->staged, &path, name);
         gs_snapshot_write_leaf(name, 0, 0, (struct gs_slice){0}, stage);
         (*ret_count)++;
     }
@@ -97,10 +94,12 @@ int gs_bootstrap_take_nodes(struct gs_bootstrap *bootstrap, const struct gs_snap
             parent->prefix.depth >= GS_DIGEST_DEPTH_MAX) {
             return GS_EFORMAT;
         }
-        for (uint8_t j = 0; error == 0 && j < GS_DIGEST_FANOUT; j++) {
+        for (uint8_t j = 0; j < GS_DIGEST_FANOUT; j++) {
             struct gs_bootstrap_node child = {
                 .prefix = gs_digest_child(&parent->prefix, j), .hash = entries[j].hash, .count = entries[j].count};
-            error = entries[j].kind != GS_DIGEST_NONE ? gs_bootstrap_push(bootstrap, &child) : 0;
+            if (entries[j].kind != GS_DIGEST_NONE) {
+                gs_bootstrap_push(bootstrap, &child);
+            }
         }
     }
     return error;
@@ -153,7 +152,8 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
     }
     gs_digest_path path = gs_digest_path_of(core->bootstrap->staged.tree.key, name);
     if (prefix == NULL && version == 0 && state.length == 0) {
-        return gs_staged_remove(staged, &path, name); /* a removal, of the stage */
+        gs_staged_remove(staged, &path, name); /* a removal, of the stage */
+        return 0;
     }
     if (version == 0 || gs_core_is_foreign(core, type, id) || (prefix != NULL && !lies_below(&path, prefix))) {
         return GS_EFORMAT;
@@ -196,7 +196,7 @@ static int write_stage(struct gs_bootstrap *bootstrap, const struct gs_digest_pr
     gs_buffer_append(ret_stage, reader.at, (size_t)(reader.end - reader.at));
     gs_buffer_append(ret_stage, removed.bytes, removed.length);
     gs_buffer_close(&removed);
-    return error != 0 ? error : ret_stage->failed;
+    return error;
 }
 
 int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chunk, struct gs_buffer *ret_stage) {

@@ -40,16 +40,15 @@ void gs_giving_free(struct gs_giving *giving) {
     }
 }
 
-static int send_end(gs_peer peer, uint64_t session, enum gs_snapshot_end end, struct gs_update *update) {
+static void send_end(gs_peer peer, uint64_t session, enum gs_snapshot_end end, struct gs_update *update) {
     const struct gs_snapshot message = {.op = GS_SNAPSHOT_END, .session = session, .end = end};
-    return gs_snapshot_send(peer, &message, update);
+    gs_snapshot_send(peer, &message, update);
 }
 
-static int end_giving(struct gs_core *core, struct gs_comparison *c, enum gs_snapshot_end end,
-                      struct gs_update *update) {
-    int error = send_end(c->peer, c->session, end, update);
+static void end_giving(struct gs_core *core, struct gs_comparison *c, enum gs_snapshot_end end,
+                       struct gs_update *update) {
+    send_end(c->peer, c->session, end, update);
     gs_comparison_end(core, c);
-    return error;
 }
 
 /* Of the peer's snapshots one is enough: a new question ends the one before. */
@@ -72,12 +71,10 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
                                   ? gs_comparison_new(core, peer->id, ask->session, false)
                                   : NULL;
     if (c == NULL) {
-        return send_end(peer->id, ask->session, GS_SNAPSHOT_BUSY, update);
+        send_end(peer->id, ask->session, GS_SNAPSHOT_BUSY, update);
+        return 0;
     }
     c->giving = calloc(1, sizeof *c->giving);
-    if (c->giving == NULL) {
-        return GS_ENOMEM;
-    }
     c->giving->has_pages = gs_keys_are_paged(core, peer);
     return gs_compares_tick(core, update);
 }
@@ -90,18 +87,15 @@ static uint32_t divide_keys(const struct gs_core *core, struct gs_giving *giving
     return giving->has_pages && count < GS_GIVING_KEYS_MAX ? (uint32_t)count + 1 : GS_GIVING_KEYS_MAX;
 }
 
-int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree) {
-    int error = 0;
-    for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
+void gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree) {
+    for (int i = 0; i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = gs_compares_at(core, i);
         if (c != NULL && c->giving != NULL && c->stage == GS_COMPARING_TREE && !c->giving->written) {
-            error = gs_giving_write(core, tree, divide_keys(core, c->giving), &c->giving->besides);
+            const int error = gs_giving_write(core, tree, divide_keys(core, c->giving), &c->giving->besides);
             c->giving->written = true;
             c->giving->lacks_keys = error == GS_EIO;
-            error = error == GS_EIO ? 0 : error;
         }
     }
-    return error;
 }
 
 static uint32_t part_count(const struct gs_giving *giving) {
@@ -114,31 +108,32 @@ static struct gs_slice part_of(const struct gs_buffer *whole, uint32_t number) {
     return gs_slice_make(whole->bytes + start, left < GS_SNAPSHOT_PART_BYTES ? left : GS_SNAPSHOT_PART_BYTES);
 }
 
-int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+void gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
     struct gs_snapshot root = {.op = GS_SNAPSHOT_ROOT, .session = c->session};
     if (giving->besides.length > GS_GIVING_BESIDES_MAX) {
-        return end_giving(core, c, GS_SNAPSHOT_LARGE, update);
+        end_giving(core, c, GS_SNAPSHOT_LARGE, update);
+        return;
     }
     /* The peer would take unreadable keys for unused ones, or a second region might not confirm the root. */
     if (giving->lacks_keys || !gs_erasures_are_recorded(core)) {
-        return end_giving(core, c, GS_SNAPSHOT_BUSY, update);
+        end_giving(core, c, GS_SNAPSHOT_BUSY, update);
+        return;
     }
-    int error = gs_vector_copy(&c->cut, &c->vector);
-    error = error != 0 ? error : gs_vector_copy(&root.vector, &c->vector);
+    gs_vector_copy(&c->cut, &c->vector);
+    gs_vector_copy(&root.vector, &c->vector);
     gs_digest_tree_root(&c->tree, &root.root, &root.leaves);
     root.bytes = core->stats.aggregate_bytes / 2; /* memory takes about twice what the encoding does */
     root.part_count = part_count(giving);
     for (uint32_t i = 0; i < root.part_count; i++) {
         gs_snapshot_parts_add(&root.parts, part_of(&giving->besides, i));
     }
-    error = error != 0 ? error : gs_snapshot_sign(&root, &core->config.cluster, &core->config.keys, &giving->root_hash);
-    error = error != 0 ? error : gs_snapshot_send(c->peer, &root, update);
+    gs_snapshot_sign(&root, &core->config.cluster, &core->config.keys, &giving->root_hash);
+    gs_snapshot_send(c->peer, &root, update);
     gs_vector_close(&root.vector);
     gs_keep_pin(core, core->log.position);
     c->stage = GS_COMPARING_OPEN;
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
-    return error;
 }
 
 static struct gs_digest_prefix prefix_of(const struct gs_compare_prefix *prefix) {
@@ -147,12 +142,9 @@ static struct gs_digest_prefix prefix_of(const struct gs_compare_prefix *prefix)
     return result;
 }
 
-static int answer_open(const struct gs_comparison *c, const struct gs_snapshot *question, struct gs_update *update) {
+static void answer_open(const struct gs_comparison *c, const struct gs_snapshot *question, struct gs_update *update) {
     struct gs_snapshot nodes = {.op = GS_SNAPSHOT_NODES, .session = c->session, .count = question->count};
     nodes.children = calloc(question->count, sizeof *nodes.children);
-    if (nodes.children == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < question->count; i++) {
         struct gs_digest_entry entries[GS_DIGEST_FANOUT];
         struct gs_digest_prefix prefix = prefix_of(&question->prefixes[i]);
@@ -168,9 +160,8 @@ static int answer_open(const struct gs_comparison *c, const struct gs_snapshot *
             nodes.children[i].counts[j] = entries[j].count;
         }
     }
-    int error = gs_snapshot_send(c->peer, &nodes, update);
+    gs_snapshot_send(c->peer, &nodes, update);
     free(nodes.children);
-    return error;
 }
 
 void gs_snapshot_write_leaf(struct gs_slice name, uint64_t version, gs_hlc updated, struct gs_slice state,
@@ -182,8 +173,8 @@ void gs_snapshot_write_leaf(struct gs_slice name, uint64_t version, gs_hlc updat
 }
 
 /* All leaves that were collected, which go, as one signed chunk over `body`. */
-static int make_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_buffer *body,
-                      struct gs_snapshot *ret_chunk) {
+static void make_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_buffer *body,
+                       struct gs_snapshot *ret_chunk) {
     struct gs_giving *giving = c->giving;
     gs_write_array(body, 4 * giving->leaf_count);
     for (uint32_t i = 0; i < giving->leaf_count; i++) {
@@ -201,38 +192,37 @@ static int make_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_b
                                       .prefixes = &giving->prefix,
                                       .body = gs_slice_make(body->bytes, body->length)};
     gs_snapshot_sign_chunk(ret_chunk, &giving->root_hash, &core->config.keys);
-    return body->failed;
 }
 
 /* The one leaf is more than a chunk: whoever takes it asks for its parts. */
-static int hold_leaf(struct gs_core *core, struct gs_comparison *c) {
+static void hold_leaf(struct gs_core *core, struct gs_comparison *c) {
     struct gs_giving *giving = c->giving;
     struct gs_snapshot chunk;
     gs_buffer_close(&giving->large);
-    int error = make_chunk(core, c, &giving->large, &chunk);
+    make_chunk(core, c, &giving->large, &chunk);
     gs_buffer_append(&giving->large, chunk.signature, sizeof chunk.signature);
     giving->large_prefix = giving->prefix;
-    return error != 0 ? error : giving->large.failed;
 }
 
 /* The chunk is complete. */
-static int send_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+static void send_chunk(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
     struct gs_snapshot chunk;
     struct gs_buffer body = {0};
-    int error = 0;
     c->answering = false;
     if (giving->too_large || c->rebuild_error != 0) {
         enum gs_snapshot_end end = giving->too_large ? GS_SNAPSHOT_LARGE : GS_SNAPSHOT_DAMAGED;
-        error = giving->too_large && giving->leaf_count == 1 ? hold_leaf(core, c) : 0;
+        if (giving->too_large && giving->leaf_count == 1) {
+            hold_leaf(core, c);
+        }
         c->rebuild_error = 0;
         drop_leaves(giving);
-        return error != 0 ? error : send_end(c->peer, c->session, end, update);
+        send_end(c->peer, c->session, end, update);
+        return;
     }
-    error = make_chunk(core, c, &body, &chunk);
-    error = error != 0 ? error : gs_snapshot_send(c->peer, &chunk, update);
+    make_chunk(core, c, &body, &chunk);
+    gs_snapshot_send(c->peer, &chunk, update);
     gs_buffer_close(&body);
-    return error;
 }
 
 static int note_leaf(void *context, const struct gs_digest_leaf *leaf) {
@@ -241,12 +231,9 @@ static int note_leaf(void *context, const struct gs_digest_leaf *leaf) {
         giving->too_large = true;
         return 1;
     }
-    int error =
-        gs_array_reserve((void **)&giving->leaves, &giving->leaf_capacity, giving->leaf_count, sizeof *giving->leaves);
-    if (error == 0) {
-        giving->leaves[giving->leaf_count++] = (struct gs_giving_leaf){.name = leaf->name};
-    }
-    return error;
+    gs_array_reserve((void **)&giving->leaves, &giving->leaf_capacity, giving->leaf_count, sizeof *giving->leaves);
+    giving->leaves[giving->leaf_count++] = (struct gs_giving_leaf){.name = leaf->name};
+    return 0;
 }
 
 /* From memory, if that is what the leaf was made of. */
@@ -262,12 +249,12 @@ static int fill(struct gs_core *core, struct gs_comparison *c, uint32_t item, st
     if (cell == NULL) {
         return gs_compares_rebuild(core, c, GS_REBUILD_GIVE, item, leaf->name, update);
     }
-    int error = gs_aggregate_encode_parts(memory, &leaf->state);
+    gs_aggregate_encode_parts(memory, &leaf->state);
     leaf->version = cell->version;
     leaf->updated = cell->updated;
     c->giving->bytes += leaf->state.length;
     c->giving->too_large = c->giving->too_large || c->giving->bytes > GS_SNAPSHOT_CHUNK_BYTES;
-    return error;
+    return 0;
 }
 
 static int answer_want(struct gs_core *core, struct gs_comparison *c, const struct gs_snapshot *question,
@@ -276,7 +263,8 @@ static int answer_want(struct gs_core *core, struct gs_comparison *c, const stru
     struct gs_digest_prefix prefix = prefix_of(question->prefixes);
     if (giving->large.length > 0 &&
         memcmp(&giving->large_prefix, question->prefixes, sizeof giving->large_prefix) == 0) {
-        return send_end(c->peer, c->session, GS_SNAPSHOT_LARGE, update);
+        send_end(c->peer, c->session, GS_SNAPSHOT_LARGE, update);
+        return 0;
     }
     drop_leaves(giving);
     giving->prefix = *question->prefixes;
@@ -290,7 +278,10 @@ static int answer_want(struct gs_core *core, struct gs_comparison *c, const stru
         error = 0;
         c->rebuild_error = GS_EOVERLOADED;
     }
-    return error != 0 || c->rebuilding > 0 ? error : send_chunk(core, c, update);
+    if (error == 0 && c->rebuilding == 0) {
+        send_chunk(core, c, update);
+    }
+    return error;
 }
 
 static int answer_next(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
@@ -327,7 +318,8 @@ int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
     if (slot->item < giving->leaf_count) {
         struct gs_giving_leaf *leaf = &giving->leaves[slot->item];
         if (is_erased_since(core, c, leaf->name, event->rebuilt.state)) {
-            return end_giving(core, c, GS_SNAPSHOT_BUSY, update); /* the peer keeps its chunks, and asks again */
+            end_giving(core, c, GS_SNAPSHOT_BUSY, update); /* the peer keeps its chunks, and asks again */
+            return 0;
         }
         int error = event->rebuilt.error != 0 ? event->rebuilt.error : event->rebuilt.version == 0 ? GS_ENOTFOUND : 0;
         c->rebuild_error = error != 0 ? error : c->rebuild_error;
@@ -342,40 +334,42 @@ int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struc
     if (!c->answering || c->rebuilding > 0) {
         return 0;
     }
-    int error = send_chunk(core, c, update);
-    return error != 0 ? error : answer_next(core, c, update);
+    send_chunk(core, c, update);
+    return answer_next(core, c, update);
 }
 
 /* Parts of what a start needs, and behind them those of the leaf that is held: one that is not full is the last. */
-static int answer_part(const struct gs_comparison *c, const struct gs_snapshot *question, struct gs_update *update) {
+static void answer_part(const struct gs_comparison *c, const struct gs_snapshot *question, struct gs_update *update) {
     struct gs_giving *giving = c->giving;
     uint32_t count = part_count(giving);
     bool is_leaf = question->part >= count;
     const struct gs_buffer *whole = is_leaf ? &giving->large : &giving->besides;
     uint32_t number = is_leaf ? question->part - count : question->part;
     if (whole->length / GS_SNAPSHOT_PART_BYTES < number || whole->length == 0) {
-        return send_end(c->peer, c->session, GS_SNAPSHOT_BUSY, update);
+        send_end(c->peer, c->session, GS_SNAPSHOT_BUSY, update);
+        return;
     }
     const struct gs_snapshot part = {
         .op = GS_SNAPSHOT_CORE, .session = c->session, .part = question->part, .body = part_of(whole, number)};
-    int error = gs_snapshot_send(c->peer, &part, update);
+    gs_snapshot_send(c->peer, &part, update);
     if (is_leaf && part.body.length < GS_SNAPSHOT_PART_BYTES) {
         gs_buffer_close(&giving->large);
     }
-    return error;
 }
 
-static int answer_page(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
+static void answer_page(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
     struct gs_buffer page = {0};
     const int outcome = gs_keys_write_page(core, &c->giving->keys, &c->cut, &page);
     const struct gs_snapshot keys = {.op = GS_SNAPSHOT_KEYS,
                                      .session = c->session,
                                      .is_last = outcome == GS_ENOTFOUND,
                                      .body = gs_slice_make(page.bytes, page.length)};
-    const int error = outcome == 0 || keys.is_last ? gs_snapshot_send(c->peer, &keys, update)
-                                                   : end_giving(core, c, GS_SNAPSHOT_DAMAGED, update);
+    if (outcome == 0 || keys.is_last) {
+        gs_snapshot_send(c->peer, &keys, update);
+    } else {
+        end_giving(core, c, GS_SNAPSHOT_DAMAGED, update);
+    }
     gs_buffer_close(&page);
-    return error;
 }
 
 static struct gs_comparison *find(struct gs_core *core, gs_peer peer, uint64_t session) {
@@ -392,7 +386,10 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
                        struct gs_update *update) {
     struct gs_comparison *c = find(core, peer->id, question->session);
     if (c == NULL) {
-        return question->op == GS_SNAPSHOT_END ? 0 : send_end(peer->id, question->session, GS_SNAPSHOT_BUSY, update);
+        if (question->op != GS_SNAPSHOT_END) {
+            send_end(peer->id, question->session, GS_SNAPSHOT_BUSY, update);
+        }
+        return 0;
     }
     if (question->op == GS_SNAPSHOT_END) {
         gs_comparison_end(core, c);
@@ -409,18 +406,25 @@ int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const s
     }
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
     if (question->op == GS_SNAPSHOT_PAGE) {
-        return answer_page(core, c, update);
+        answer_page(core, c, update);
+        return 0;
     }
     if (question->op == GS_SNAPSHOT_OPEN) {
-        return answer_open(c, question, update);
+        answer_open(c, question, update);
+        return 0;
     }
-    return question->op == GS_SNAPSHOT_WANT ? answer_want(core, c, question, update) : answer_part(c, question, update);
+    if (question->op == GS_SNAPSHOT_WANT) {
+        return answer_want(core, c, question, update);
+    }
+    answer_part(c, question, update);
+    return 0;
 }
 
 /* Everything, not only what no keep has yet; and attested, whether our own log needs that or not. */
 int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, uint32_t keys_max, struct gs_buffer *out) {
     struct gs_keep keep = {0};
-    int error = gs_checkpoint_write_snapshot(core, tree, keys_max, &keep);
+    gs_checkpoint_write_snapshot(core, tree, keys_max, &keep);
+    const int error = keep.journals[GS_KEEP_IDEMPOTENCY].entries.failed;
     struct gs_buffer remains = {0};
     gs_expiry_list_write(core, true, &remains);
     const bool has_remains = remains.length > 0;
@@ -436,10 +440,9 @@ int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, uin
     if (has_remains) {
         gs_write_bin(out, remains.bytes, remains.length);
     }
-    error = error != 0 ? error : remains.failed;
     gs_buffer_close(&remains);
     gs_buffer_close(&keep.core);
-    return error != 0 ? error : out->failed;
+    return error;
 }
 
 int gs_besides_read(struct gs_slice bytes, struct gs_besides *ret_besides) {

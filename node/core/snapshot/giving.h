@@ -62,19 +62,20 @@ int gs_giving_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
 int gs_giving_question(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *question,
                        struct gs_update *update);
 /* Memory is what a tree taken now says: snapshots that wait for one write down the rest. */
-int gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree);
+void gs_givings_sealed(struct gs_core *core, const struct gs_digest_tree *tree);
 /* Call before a change is applied to an erased aggregate. */
 void gs_givings_note_erased(struct gs_core *core, const struct gs_cell *cell);
 /* Returns NULL if no such change has been noted for the aggregate. */
 const struct gs_giving_erased *gs_giving_find_erased(const struct gs_giving *giving, struct gs_slice name);
 /* The session has its tree. */
-int gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update);
+void gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_update *update);
 int gs_giving_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
                       const struct gs_core_event *event, struct gs_update *update);
 void gs_giving_free(struct gs_giving *giving);
 
 /* What a start needs besides the states, as one canonical array: [checkpoint, (first, last, entries) of each journal].
- * The bytes of GS_NOTE_REMAINS are a further member, unless they are empty. */
+ * The bytes of GS_NOTE_REMAINS are a further member, unless they are empty. Returns GS_EIO if some idempotency keys
+ * cannot be read, and otherwise 0. */
 int gs_giving_write(struct gs_core *core, const struct gs_digest_tree *tree, uint32_t keys_max, struct gs_buffer *out);
 
 /* The same read back; borrowed from the bytes. GS_EFORMAT. */

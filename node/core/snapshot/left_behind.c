@@ -16,6 +16,7 @@
 #include "node/core/log/base.h"
 #include "node/core/log/group.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/relay.h"
 #include "node/core/replica.h"
 #include "node/core/snapshot/private.h"
 #include "node/core/waits/waits.h"
@@ -74,8 +75,8 @@ static bool supersedes_us(const struct gs_core *core, const struct gs_peer_state
            gs_vector_covers(&peer->told, gs_base_heads(core)) && !gs_closing_is_ended(core, &peer->key);
 }
 
-/* A peer that may still have the events in its log keeps the region from becoming stale. It does not end that state:
- * the region is stale until the events have arrived, or no linked member reports them as gone. */
+/* A responsive peer that may still have the events in its log keeps the region from becoming stale. It does not end
+ * that state: the region is stale until the events have arrived, or no linked member reports them as gone. */
 static bool is_superseded(struct gs_core *core) {
     bool superseded = false;
     bool confirmed = false;
@@ -86,7 +87,8 @@ static bool is_superseded(struct gs_core *core) {
         if (supersedes_us(core, peer)) {
             superseded = true;
             confirmed = confirmed || (!peer->pulling && peer->pull_mono_ms >= since_ms + CONFIRM_MS);
-        } else if (peer->heard && !peer->has_lost && gs_vector_lacking(&core->log.stored, &peer->told) > 0) {
+        } else if (peer->heard && !peer->has_lost && gs_relay_works(core, peer) &&
+                   gs_vector_lacking(&core->log.stored, &peer->told) > 0) {
             may_catch_up = true;
         }
     }
@@ -113,19 +115,19 @@ static bool is_rejoining(struct gs_core *core) {
     return !caught_up && core->mono_ms - rejoin->progress_mono_ms < LEFT_BEHIND_MS;
 }
 
-static int update_staleness(struct gs_core *core, bool possible) {
+static void update_staleness(struct gs_core *core, bool possible) {
     core->left_behind->rejoin.active = core->left_behind->rejoin.active && is_rejoining(core);
     core->left_behind->gone_mono_ms = possible ? core->left_behind->gone_mono_ms : 0;
     bool stale = (possible && is_superseded(core)) || core->left_behind->rejoin.active;
     if (stale == core->left_behind->is_stale) {
-        return 0;
+        return;
     }
     struct gs_buffer note = {0};
     if (stale) {
         gs_buffer_byte(&note, 1);
     }
     core->left_behind->is_stale = stale;
-    return gs_update_note(&core->later, GS_NOTE_STALE, &note);
+    gs_update_note(&core->later, GS_NOTE_STALE, &note);
 }
 
 const struct gs_peer_state *gs_left_behind_awaited(const struct gs_core *core) {
@@ -176,5 +178,6 @@ int gs_left_behind_consider(struct gs_core *core, struct gs_update *update) {
                is_left_behind(core, 0)) {
         core->left_behind->must_set_aside = true;
     }
-    return update_staleness(core, possible);
+    update_staleness(core, possible);
+    return 0;
 }

@@ -28,8 +28,7 @@ struct gs_rejoin {
 };
 
 /* Checks whether this region lacks events that its peers have removed from their logs. If so, decides whether it must
- * stop writing (`is_stale`), and whether it must now empty its log to load a snapshot (`must_set_aside`). Returns 0
- * or GS_ENOMEM. */
+ * stop writing (`is_stale`), and whether it must now empty its log to load a snapshot (`must_set_aside`). */
 int gs_left_behind_consider(struct gs_core *core, struct gs_update *update);
 /* Returns a connected peer that lacks part of this region's log, or NULL. This region cannot replace its log with a
  * snapshot while there is one. The result is borrowed. */

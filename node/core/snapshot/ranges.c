@@ -14,40 +14,37 @@
 #include <stdlib.h>
 #include <string.h>
 
-int gs_snapshot_send(gs_peer peer, const struct gs_snapshot *snapshot, struct gs_update *update) {
+void gs_snapshot_send(gs_peer peer, const struct gs_snapshot *snapshot, struct gs_update *update) {
     struct gs_buffer body = {0};
     struct gs_buffer message = {0};
     gs_snapshot_write(snapshot, &body);
-    if (body.failed != 0) {
-        gs_buffer_close(&body);
-        return body.failed;
-    }
     gs_message_write_snapshot(gs_slice_make(body.bytes, body.length), &message);
     gs_buffer_close(&body);
     /* The rejection of a chunk that is too large must not overtake the chunks that were requested before it. */
     bool bulk = snapshot->op == GS_SNAPSHOT_RECORDS || snapshot->op == GS_SNAPSHOT_CHUNK ||
                 snapshot->op == GS_SNAPSHOT_CORE || snapshot->end == GS_SNAPSHOT_LARGE;
-    return gs_update_send_in(update, peer, bulk ? GS_LANE_BULK : GS_LANE_CONTROL, &message);
+    gs_update_send_in(update, peer, bulk ? GS_LANE_BULK : GS_LANE_CONTROL, &message);
 }
 
-static int send_records(const struct gs_peer_state *peer, struct gs_slice *records, uint32_t count,
-                        struct gs_update *update) {
+static void send_records(const struct gs_peer_state *peer, struct gs_slice *records, uint32_t count,
+                         struct gs_update *update) {
     const struct gs_snapshot answer = {.op = GS_SNAPSHOT_RECORDS,
                                        .session = peer->range.session,
                                        .origin = peer->range.origin,
                                        .after = peer->range.after,
                                        .count = count,
                                        .records = records};
-    return gs_snapshot_send(peer->id, &answer, update);
+    gs_snapshot_send(peer->id, &answer, update);
 }
 
 /* All of ours but what comes after `after` of one origin. */
 static int all_but(const struct gs_core *core, const gs_origin *origin, uint64_t after, struct gs_vector *ret_have) {
     const struct gs_head head = {.origin = *origin, .seq = after};
-    int error = gs_vector_copy(ret_have, &core->log.stored);
-    if (error == 0 && after > 0) {
+    gs_vector_copy(ret_have, &core->log.stored);
+    int error = 0;
+    if (after > 0) {
         error = gs_vector_set(ret_have, &head);
-    } else if (error == 0) {
+    } else {
         gs_vector_remove(ret_have, origin);
     }
     return error;
@@ -64,12 +61,13 @@ int gs_ranges_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     peer->range.after = ask->after;
     peer->range.until = ask->until != 0 ? ask->until : UINT64_MAX;
     if (gs_vector_seq(&core->log.stored, &ask->origin) <= ask->after) {
-        return send_records(peer, NULL, 0, update);
+        send_records(peer, NULL, 0, update);
+        return 0;
     }
     int error = all_but(core, &ask->origin, ask->after, &have);
     if (error == 0) {
         peer->range.reading = true;
-        error = gs_update_log_read(update, peer->id | GS_CORE_RANGE_READ, &have);
+        gs_update_log_read(update, peer->id | GS_CORE_RANGE_READ, &have);
     }
     gs_vector_close(&have);
     return error;
@@ -98,32 +96,26 @@ static uint32_t collect(const struct gs_peer_state *peer, const struct gs_core_e
     return count;
 }
 
-int gs_ranges_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+void gs_ranges_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     struct gs_peer_state *peer = gs_peer_find(core, event->log_read.peer & ~GS_CORE_RANGE_READ);
     if (peer == NULL || !peer->range.reading) {
-        return 0;
+        return;
     }
     peer->range.reading = false;
     struct gs_slice *records = calloc(GS_SNAPSHOT_RECORDS_MAX, sizeof *records);
-    if (records == NULL) {
-        return GS_ENOMEM;
-    }
     uint32_t count = event->log_read.error == 0 ? collect(peer, event, records) : 0;
-    int error = send_records(peer, records, count, update);
+    send_records(peer, records, count, update);
     free(records);
-    return error;
 }
 
 int gs_snapshot_message(struct gs_core *core, struct gs_peer_state *peer, struct gs_slice body,
                         struct gs_update *update) {
     struct gs_snapshot snapshot;
     int error = gs_snapshot_decode(body, &snapshot);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     if (error != 0) {
         core->stats.batches_refused++;
-        return gs_update_drop(update, peer->id);
+        gs_update_drop(update, peer->id);
+        return 0;
     }
     switch (snapshot.op) {
     case GS_SNAPSHOT_ASK:

@@ -50,16 +50,12 @@ static void forget(struct gs_staged *staged, struct gs_slice name) {
     }
 }
 
-/* Takes `state`, also after an error. A leaf borrows its name from the state, so it is removed first. */
-static int set(struct gs_staged *staged, const gs_digest_path *path, struct gs_staged_state *state,
-               const gs_hash *hash) {
-    int error = gs_staged_remove(staged, path, state->entry.key);
-    error = error != 0 ? error : gs_table_insert(&staged->states, &state->entry);
-    if (error != 0) {
-        free_state(state);
-        return error;
-    }
-    return gs_digest_tree_set(&staged->tree, path, state->entry.key, hash);
+/* Takes `state`. A leaf borrows its name from the state, so it is removed first. */
+static void set(struct gs_staged *staged, const gs_digest_path *path, struct gs_staged_state *state,
+                const gs_hash *hash) {
+    gs_staged_remove(staged, path, state->entry.key);
+    gs_table_insert(&staged->states, &state->entry);
+    gs_digest_tree_set(&staged->tree, path, state->entry.key, hash);
 }
 
 struct gs_slice gs_staged_schema_name(struct gs_slice type, uint8_t *key) {
@@ -67,20 +63,20 @@ struct gs_slice gs_staged_schema_name(struct gs_slice type, uint8_t *key) {
 }
 
 /* The staged schema may be missing or outdated. The index build then loads the state. */
-static int extract_indexed(const struct gs_core *core, const struct gs_aggregate *aggregate,
-                           struct gs_staged_state *added) {
+static void extract_indexed(const struct gs_core *core, const struct gs_aggregate *aggregate,
+                            struct gs_staged_state *added) {
     uint8_t key[GS_CELL_KEY_MAX];
     if (gs_slice_is(added->kept.type, GS_SCHEMA_TYPE)) {
-        return gs_stored_fields_new(aggregate, &added->fields);
+        gs_stored_fields_new(aggregate, &added->fields);
+        return;
     }
     const struct gs_staged_state *schema = (const struct gs_staged_state *)gs_table_find(
         &core->bootstrap->staged.states, gs_staged_schema_name(added->kept.type, key));
     struct gs_slice *values = &added->kept.marks.indexed;
-    const int error = schema != NULL && schema->fields != NULL
-                          ? gs_stored_values_extract(core, schema->fields, aggregate, &added->indexed, &values->length)
-                          : 0;
+    if (schema != NULL && schema->fields != NULL) {
+        gs_stored_values_extract(core, schema->fields, aggregate, &added->indexed, &values->length);
+    }
     values->bytes = added->indexed;
-    return error;
 }
 
 static int summarize(const struct gs_core *core, const struct gs_keep_state *state, struct gs_staged_state *added) {
@@ -89,14 +85,16 @@ static int summarize(const struct gs_core *core, const struct gs_keep_state *sta
     int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
     struct gs_cell *cell = error == 0 ? gs_cell_new(state->type, state->id, aggregate) : NULL;
     if (cell == NULL) {
-        return error == 0 || error == GS_ENOMEM ? GS_ENOMEM : GS_EFORMAT;
+        return GS_EFORMAT;
     }
     cell->updated = state->updated;
     error = gs_cold_mark_unattached(core, cell, marks);
     marks->known = marks->known && !gs_loan_is_recorded(cell); /* only the state shows a loan */
-    error = error == 0 && marks->exists ? extract_indexed(core, cell->aggregate, added) : error;
+    if (error == 0 && marks->exists) {
+        extract_indexed(core, cell->aggregate, added);
+    }
     gs_cell_free(cell);
-    return error == 0 || error == GS_ENOMEM ? error : GS_EFORMAT;
+    return error == 0 ? 0 : GS_EFORMAT;
 }
 
 static void compute_checksum(struct gs_slice state, uint8_t ret_checksum[16]) {
@@ -106,9 +104,6 @@ static void compute_checksum(struct gs_slice state, uint8_t ret_checksum[16]) {
 int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
                   const struct gs_keep_state *state) {
     struct gs_staged_state *added = calloc(1, sizeof *added + state->type.length + 1 + state->id.length);
-    if (added == NULL) {
-        return GS_ENOMEM;
-    }
     added->entry.key = gs_cell_key(state->type, state->id, added->name);
     added->kept = (struct gs_keep_state){.type = gs_slice_make(added->name, state->type.length),
                                          .id = gs_slice_make(added->name + state->type.length + 1, state->id.length),
@@ -116,15 +111,15 @@ int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs
                                          .updated = state->updated};
     compute_checksum(gs_slice_make(state->state.bytes, state->state.length), added->checksum);
     int error = summarize(core, state, added);
-    if (error == 0 && !gs_cold_may_begin(core, &added->kept)) {
-        gs_buffer_append(&added->kept.state, state->state.bytes, state->state.length);
-        error = added->kept.state.failed;
-    }
     if (error != 0) {
         free_state(added);
         return error;
     }
-    return set(staged, path, added, &added->kept.marks.leaf);
+    if (!gs_cold_may_begin(core, &added->kept)) {
+        gs_buffer_append(&added->kept.state, state->state.bytes, state->state.length);
+    }
+    set(staged, path, added, &added->kept.marks.leaf);
+    return 0;
 }
 
 bool gs_staged_has(const struct gs_staged *staged, struct gs_slice name, uint64_t version, gs_hlc updated,
@@ -148,12 +143,9 @@ void gs_staged_mark(const struct gs_staged *staged, struct gs_keep_state *state)
     }
 }
 
-int gs_staged_remove(struct gs_staged *staged, const gs_digest_path *path, struct gs_slice name) {
-    int error = gs_digest_tree_remove(&staged->tree, path);
-    if (error == 0) {
-        forget(staged, name);
-    }
-    return error;
+void gs_staged_remove(struct gs_staged *staged, const gs_digest_path *path, struct gs_slice name) {
+    gs_digest_tree_remove(&staged->tree, path);
+    forget(staged, name);
 }
 
 struct merging {
@@ -167,7 +159,8 @@ static int move_one(void *context, const struct gs_digest_leaf *leaf) {
         return GS_EINVAL; /* cannot be */
     }
     gs_table_remove(&merging->from->states, entry);
-    return set(merging->to, &leaf->path, (struct gs_staged_state *)entry, &leaf->hash);
+    set(merging->to, &leaf->path, (struct gs_staged_state *)entry, &leaf->hash);
+    return 0;
 }
 
 int gs_staged_merge(struct gs_staged *staged, struct gs_staged *from) {

@@ -18,12 +18,12 @@ struct gs_staged {
 struct gs_staged gs_staged_like(const struct gs_staged *like);
 void gs_staged_close(struct gs_staged *staged);
 
-/* Takes one out, if it is there. 0, GS_ENOMEM. */
-int gs_staged_remove(struct gs_staged *staged, const gs_digest_path *path, struct gs_slice name);
+/* Takes one out, if it is there. */
+void gs_staged_remove(struct gs_staged *staged, const gs_digest_path *path, struct gs_slice name);
 /* A core without cells begins with all of them, kept at `position`. Returns 0, GS_EINVAL if it has cells,
  * GS_ECORRUPT or GS_ENOMEM. */
 int gs_staged_restore(struct gs_core *core, const struct gs_staged *staged, uint64_t position);
-/* Moves all of `from`, which is empty afterwards. GS_ENOMEM: some may have been moved. */
+/* Moves all of `from`, which is empty afterwards. */
 int gs_staged_merge(struct gs_staged *staged, struct gs_staged *from);
 
 #endif

@@ -20,7 +20,7 @@ struct gs_staged_state {
 struct gs_slice gs_staged_schema_name(struct gs_slice type, uint8_t *key);
 
 /* Adds or replaces an aggregate, and its leaf in the tree. `state` is borrowed, and needs a valid type and id, the
- * version, `updated` and the bytes. Returns 0, GS_ENOMEM, or GS_EFORMAT if the bytes are not a state. */
+ * version, `updated` and the bytes. Returns 0 or GS_EFORMAT if the bytes are not a state. */
 int gs_staged_add(const struct gs_core *core, struct gs_staged *staged, const gs_digest_path *path,
                   const struct gs_keep_state *state);
 /* True if a leaf of the staging file is the one that was verified last under its name. */

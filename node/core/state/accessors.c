@@ -61,10 +61,10 @@ struct gs_cell *gs_erasures_take_for_checkpoint(struct gs_core *core) {
     return core->erasures->unkept.cells[--core->erasures->unkept.count];
 }
 
-int gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell) {
+void gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell) {
     GS_ASSERT(!cell->listed);
     cell->listed = true;
-    return gs_order_insert(&core->cells.listed, &cell->entry);
+    gs_order_insert(&core->cells.listed, &cell->entry);
 }
 
 bool gs_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {

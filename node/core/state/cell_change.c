@@ -10,7 +10,6 @@
 #include "node/core/digest/digest.h"
 #include "node/core/drain/drain.h"
 #include "node/core/exchange/update.h"
-#include "node/core/forks/lost_writes.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
@@ -18,6 +17,7 @@
 #include "node/core/log/group.h"
 #include "node/core/log/keeping.h"
 #include "node/core/log/priors.h"
+#include "node/core/merge/lost_writes.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/receive/apply.h"
@@ -59,20 +59,24 @@ static int follow(struct gs_core *core, struct gs_cell *cell, const struct gs_de
     gs_digest_changed(core, cell);
     gs_compact_changed(core, cell);
     gs_cold_follow(core, cell);
-    if (gs_aggregate_is_erased(cell->aggregate) && gs_erasure_follow(core, cell) != 0) {
+    if (gs_aggregate_is_erased(cell->aggregate)) {
+        gs_erasure_follow(core, cell);
+    }
+    if (core->config.is_successor) {
+        gs_erasure_follow_record(core, cell);
+    }
+    gs_rules_follow(core, cell);
+    gs_homes_follow(core, cell);
+    if (gs_expiry_follow(core, cell) != 0) {
         return GS_ENOMEM;
     }
-    if (core->config.is_successor && gs_erasure_follow_record(core, cell) != 0) {
-        return GS_ENOMEM;
-    }
-    if (gs_rules_follow(core, cell) != 0 || gs_homes_follow(core, cell) != 0 || gs_expiry_follow(core, cell) != 0 ||
-        gs_actions_follow(core, cell) != 0 || gs_loans_follow(core, cell) != 0) {
-        return GS_ENOMEM;
-    }
-    if (gs_timers_follow(core, cell, delta) != 0 || gs_merged_follow(core, cell) != 0) {
-        return GS_ENOMEM;
-    }
-    return gs_drains_follow(core, cell) != 0 ? GS_ENOMEM : gs_cell_relist_delta(core, cell, delta);
+    gs_actions_follow(core, cell);
+    gs_loans_follow(core, cell);
+    gs_timers_follow(core, cell, delta);
+    gs_merged_follow(core, cell);
+    gs_drains_follow(core, cell);
+    gs_cell_relist_delta(core, cell, delta);
+    return 0;
 }
 
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell) {
@@ -91,7 +95,7 @@ static bool is_silent(const struct gs_cell *cell, const struct gs_event *event, 
 
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta) {
-    GS_ASSERT(cell->aggregate != NULL);
+    GS_ASSERT(cell->aggregate != NULL && (delta->erases || delta->previous < delta->seq));
     gs_priors_note(core, cell);
     struct gs_delta absorbed;
     if (cell->erased) { /* no module may derive anything from a write that was concurrent with the erasure */
@@ -104,12 +108,9 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
                          cell->version > 0 ? cell->aggregate : NULL, delta, &cell->warm->readers_memo);
     readers.version = cell->version;
     const int silent_versions = is_silent(cell, event, delta) ? cell->silent_versions + 1 : 0;
-    int error = gs_packer_apply(&core->cells.packer, cell->aggregate, delta, cell);
-    gs_readers_report(core, &readers, error == 0 ? cell->aggregate : NULL);
+    gs_packer_apply(&core->cells.packer, cell->aggregate, delta, cell);
+    gs_readers_report(core, &readers, cell->aggregate);
     gs_cell_account(core, cell);
-    if (error != 0) {
-        return error;
-    }
     if (gs_rights_move(delta)) {
         gs_quarantine_note_rights_change(core);
     }
@@ -121,13 +122,11 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     gs_takeover_notice(core, delta);
     gs_strikes_notice(core, delta);
     gs_keepers_notice(core, cell, delta);
-    if (gs_spend_notice(core, cell, delta) != 0 || gs_rules_count(core, cell, event, delta) != 0 ||
-        gs_homes_notice(core, cell, delta) != 0) {
-        return GS_ENOMEM;
-    }
-    if (gs_homes_look_at(core, cell) != 0 || gs_follow_notice(core, cell, delta) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_spend_notice(core, cell, delta);
+    gs_rules_count(core, cell, event, delta);
+    gs_homes_notice(core, cell, delta);
+    gs_homes_look_at(core, cell);
+    gs_follow_notice(core, cell, delta);
     if (event->has_detached && gs_slice_is(event->event_type, GS_ROLLBACK_EVENT_TYPE) &&
         gs_unchecked_notice(core, delta) != 0) {
         return GS_ENOMEM;
@@ -138,26 +137,27 @@ int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_ev
     cell->updated = gs_hlc_observe(cell->updated, delta->clock);
     gs_cell_drop_view(core, cell);
     bool was_listed = cell->listed;
-    error = follow(core, cell, delta);
+    int error = follow(core, cell, delta);
     const bool is_absent = silent_versions > 0 &&
                            (!gs_aggregate_is_visible(cell->aggregate) || gs_aggregate_has_only_rights(cell->aggregate));
     cell->silent_versions = is_absent ? (uint8_t)silent_versions : 0;
     if (error != 0 || core->mode.recovering) {
         return error;
     }
-    error = gs_group_touch(core, cell);
+    gs_group_touch(core, cell);
     gs_indexes_touch(core, cell->last_group);
     if (was_listed && !cell->listed) {
         core->cells.unlisted_group = cell->last_group;
     }
-    return error;
+    return 0;
 }
 
-int gs_cell_note_postponed(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
-                           const struct gs_delta *delta) {
+void gs_cell_note_postponed(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                            const struct gs_delta *delta) {
     GS_ASSERT(core->mode.recovering && cell->has_redo_list);
     gs_lost_write_notice(core, cell, event);
-    return gs_rules_count(core, cell, event, delta) != 0 ? GS_ENOMEM : gs_follow_notice(core, cell, delta);
+    gs_rules_count(core, cell, event, delta);
+    gs_follow_notice(core, cell, delta);
 }
 
 int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggregate *aggregate, uint64_t version,
@@ -165,9 +165,7 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
     GS_ASSERT(!cell->has_redo_list);
     if (cell->aggregate == NULL) {
         core->stats.cold--;
-        if (gs_cell_warm_up(cell, aggregate) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_cell_warm_up(cell, aggregate);
     } else {
         gs_aggregate_free(cell->aggregate);
         cell->aggregate = aggregate;
@@ -181,5 +179,6 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
         return GS_ENOMEM;
     }
     gs_keep_touch(core, cell); /* its checkpoint may be the source of the damage */
-    return gs_update_publish(update, NULL, cell->entry.key);
+    gs_update_publish(update, NULL, cell->entry.key);
+    return 0;
 }

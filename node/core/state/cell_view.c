@@ -10,11 +10,13 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/expiry.h"
 #include "node/core/state/foreign_record.h"
+#include "node/model/if_small.h"
 #include "node/model/render/document.h"
 #include "node/model/view.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
+#include <globalstate/json_size.h>
 
 #include <string.h>
 
@@ -43,8 +45,8 @@ void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]) {
 }
 
 /* The `state` document of the API; `shown` as in gs_document. */
-static int write_document(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *shown,
-                          struct gs_buffer *out, struct gs_servers_part *ret_part) {
+static void write_document(struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *shown,
+                           struct gs_buffer *out, struct gs_servers_part *ret_part) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     const struct gs_document document = {
         .type = gs_cell_type(cell),
@@ -59,7 +61,7 @@ static int write_document(struct gs_core *core, const struct gs_cell *cell, cons
         .schema = rules != NULL ? &rules->schema : NULL,
         .ret_servers_part = ret_part,
     };
-    return gs_document_write(&document, gs_registry_namer(core), out);
+    gs_document_write(&document, gs_registry_namer(core), out);
 }
 
 /* `json` empty: a view without its document. */
@@ -70,19 +72,16 @@ static struct gs_view *new_view(const struct gs_core *core, const struct gs_cell
     uint64_t aliases = gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate);
     char etag[GS_ETAG_SIZE];
     gs_cell_etag(cell, etag);
-    int error = gs_document_tag(etag, gs_aggregate_context(cell->aggregate), aliases, &tag);
-    struct gs_view *view = error == 0 ? gs_view_new(cell->entry.key, gs_slice_make(json->bytes, json->length),
-                                                    gs_slice_make(tag.bytes, tag.length))
-                                      : NULL;
+    gs_document_tag(etag, gs_aggregate_context(cell->aggregate), aliases, &tag);
+    struct gs_view *view =
+        gs_view_new(cell->entry.key, gs_slice_make(json->bytes, json->length), gs_slice_make(tag.bytes, tag.length));
     gs_buffer_close(&tag);
-    if (view != NULL) {
-        view->exists = gs_cell_is_visible(core, cell);
-        view->is_expired = cell->expired;
-        view->expires_ms = view->exists && cell->expiry != 0 ? gs_expiry_at(cell) : 0;
-        view->version = cell->version;
-        view->aliases = aliases;
-        memcpy(view->etag, etag, sizeof etag);
-    }
+    view->exists = gs_cell_is_visible(core, cell);
+    view->is_expired = cell->expired;
+    view->expires_ms = view->exists && cell->expiry != 0 ? gs_expiry_at(cell) : 0;
+    view->version = cell->version;
+    view->aliases = aliases;
+    memcpy(view->etag, etag, sizeof etag);
     return view;
 }
 
@@ -106,13 +105,11 @@ struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct 
         GS_LOCAL_MEMORY(local, 32768);
         struct gs_buffer json = {.memory = &local.memory};
         struct gs_servers_part part = {0};
-        struct gs_view *view = write_document(core, cell, NULL, &json, &part) == 0 ? new_view(core, cell, &json) : NULL;
+        write_document(core, cell, NULL, &json, &part);
+        struct gs_view *view = new_view(core, cell, &json);
         gs_buffer_close(&json);
         gs_cell_recount(core, cell); /* the aggregate caches parts of its JSON */
         view = gs_readers_attach(gs_rules_find(core, gs_cell_type(cell)), cell->aggregate, view);
-        if (view == NULL) {
-            return NULL;
-        }
         if (gs_slice_is(gs_cell_type(cell), GS_VIOLATION_TYPE)) { /* an erasure would have to find it in the caches */
             view->is_part = true;
             return view;
@@ -128,28 +125,32 @@ static const struct gs_aggregate *pick(const struct gs_core *core, const struct 
                                        const struct gs_view_fields *fields, struct gs_arena *arena) {
     const struct gs_rules *rules = gs_rules_find(core, gs_cell_type(cell));
     struct gs_path *paths = gs_arena_alloc(arena, 2 * (size_t)fields->count * sizeof *paths);
-    int error = paths != NULL ? 0 : GS_ENOMEM;
-    for (uint32_t i = 0; i < fields->count && error == 0; i++) {
+    for (uint32_t i = 0; i < fields->count; i++) {
         paths[2 * i] = paths[2 * i + 1] = fields->paths[i];
-        error = gs_schema_resolve_path(rules != NULL ? &rules->schema : NULL, cell->aggregate, arena, &paths[2 * i]);
+        gs_schema_resolve_path(rules != NULL ? &rules->schema : NULL, cell->aggregate, arena, &paths[2 * i]);
     }
-    return error == 0 ? gs_aggregate_pick(cell->aggregate, paths, 2 * fields->count, arena) : NULL;
+    return gs_aggregate_pick(cell->aggregate, paths, 2 * fields->count, arena);
+}
+
+static bool is_shown_in_part(const struct gs_cell *cell, const struct gs_view_fields *fields) {
+    if (gs_fields_are_if_small(fields)) {
+        return gs_aggregate_json_exceeds(cell->aggregate, GS_VIEW_LARGE - 1);
+    }
+    return fields->count > 0 && gs_aggregate_unpacked_bytes(cell->aggregate) >= GS_VIEW_LARGE;
 }
 
 struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
                              const struct gs_view_fields *fields) {
-    if (cell == NULL || fields->count == 0 || gs_aggregate_unpacked_bytes(cell->aggregate) < GS_VIEW_LARGE) {
+    if (cell == NULL || !is_shown_in_part(cell, fields)) {
         return gs_cell_view(core, cell, type, id);
     }
     struct gs_arena arena = {0};
     struct gs_buffer json = {0};
-    const struct gs_aggregate *shown = pick(core, cell, fields, &arena);
-    struct gs_view *view =
-        shown != NULL && write_document(core, cell, shown, &json, NULL) == 0 ? new_view(core, cell, &json) : NULL;
+    const struct gs_aggregate *shown = fields->count > 0 ? pick(core, cell, fields, &arena) : core->cells.empty;
+    write_document(core, cell, shown, &json, NULL);
+    struct gs_view *view = new_view(core, cell, &json);
     cell->warm->loaded_mono_ms = 0;
-    if (view != NULL) {
-        view->is_part = true;
-    }
+    view->is_part = true;
     gs_buffer_close(&json);
     gs_arena_close(&arena);
     return view;

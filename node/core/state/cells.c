@@ -46,24 +46,17 @@ static struct gs_cell *new_cell(struct gs_slice type, struct gs_slice id, struct
     size_t size = offsetof(struct gs_cell, name) + type.length + 1 + id.length;
     size = size < sizeof(struct gs_cell) ? sizeof(struct gs_cell) : size;
     struct gs_cell *cell = room != NULL ? gs_arena_alloc(room, size) : malloc(size);
-    if (cell != NULL) {
-        *cell = (struct gs_cell){.is_restored = room != NULL};
-        cell->entry.key = gs_cell_key(type, id, (uint8_t *)cell->name);
-        cell->type_length = (uint8_t)type.length;
-    }
+    *cell = (struct gs_cell){.is_restored = room != NULL};
+    cell->entry.key = gs_cell_key(type, id, (uint8_t *)cell->name);
+    cell->type_length = (uint8_t)type.length;
     return cell;
 }
 
-int gs_cell_warm_up(struct gs_cell *cell, struct gs_aggregate *aggregate) {
+void gs_cell_warm_up(struct gs_cell *cell, struct gs_aggregate *aggregate) {
     cell->warm = calloc(1, sizeof *cell->warm);
-    if (cell->warm == NULL) {
-        gs_aggregate_free(aggregate);
-        return GS_ENOMEM;
-    }
     cell->warm->cell = cell;
     cell->warm->kept_version = cell->version;
     cell->aggregate = aggregate;
-    return 0;
 }
 
 void gs_cell_cool(struct gs_cell *cell) {
@@ -74,15 +67,9 @@ void gs_cell_cool(struct gs_cell *cell) {
 }
 
 struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_aggregate *aggregate) {
-    struct gs_cell *cell = aggregate != NULL ? new_cell(type, id, NULL) : NULL;
-    if (cell == NULL) {
-        gs_aggregate_free(aggregate);
-        return NULL;
-    }
-    if (gs_cell_warm_up(cell, aggregate) != 0) {
-        free(cell);
-        return NULL;
-    }
+    GS_ASSERT(aggregate != NULL);
+    struct gs_cell *cell = new_cell(type, id, NULL);
+    gs_cell_warm_up(cell, aggregate);
     return cell;
 }
 
@@ -90,9 +77,6 @@ int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, 
                       struct gs_cell **ret_cells) {
     for (uint32_t i = 0; i < count; i++) {
         ret_cells[i] = new_cell(states[i].type, states[i].id, &core->cells.restored);
-        if (ret_cells[i] == NULL) {
-            return GS_ENOMEM;
-        }
     }
     core->stats.aggregates += count;
     return gs_table_insert_all(&core->cells.table, (struct gs_table_entry *const *)ret_cells, count);
@@ -130,12 +114,7 @@ struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct g
         return cell;
     }
     cell = gs_cell_new(type, id, gs_aggregate_new(NULL));
-    if (cell == NULL || gs_table_insert(&core->cells.table, &cell->entry) != 0) {
-        if (cell != NULL) {
-            gs_cell_free(cell);
-        }
-        return NULL;
-    }
+    gs_table_insert(&core->cells.table, &cell->entry);
     core->stats.aggregates++;
     gs_cell_recount(core, cell);
     return cell;
@@ -175,28 +154,24 @@ void gs_cells_forget_views(struct gs_core *core) {
     }
 }
 
-int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+void gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     bool exists = gs_cell_is_visible(core, cell);
     const struct gs_aggregate *shown = exists ? cell->aggregate : NULL;
     gs_external_notify(core, cell->entry.key);
-    if (gs_indexes_follow_delta(core, gs_cell_type(cell), gs_cell_id(cell), shown, delta) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_indexes_follow_delta(core, gs_cell_type(cell), gs_cell_id(cell), shown, delta);
     if (exists == cell->listed) {
-        return 0;
+        return;
     }
-    if (exists && gs_order_insert(&core->cells.listed, &cell->entry) != 0) {
-        return GS_ENOMEM;
-    }
-    if (!exists) {
+    if (exists) {
+        gs_order_insert(&core->cells.listed, &cell->entry);
+    } else {
         gs_order_remove(&core->cells.listed, cell->entry.key);
     }
     cell->listed = exists;
-    return 0;
 }
 
-int gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
-    return gs_cell_relist_delta(core, cell, NULL);
+void gs_cell_relist(struct gs_core *core, struct gs_cell *cell) {
+    gs_cell_relist_delta(core, cell, NULL);
 }
 
 static void free_cells(struct gs_table *cells) {

@@ -175,20 +175,19 @@ struct gs_slice gs_cell_key(struct gs_slice type, struct gs_slice id, uint8_t *r
 bool gs_name_split(struct gs_slice name, struct gs_slice *ret_type, struct gs_slice *ret_id);
 
 /* Creates a cell (an aggregate's table entry) without adding it to a table. Takes ownership of `aggregate`, even on
- * failure. Returns NULL when out of memory or if `aggregate` is NULL. */
+ * failure. Returns NULL when `aggregate` is NULL. */
 struct gs_cell *gs_cell_new(struct gs_slice type, struct gs_slice id, struct gs_aggregate *aggregate);
 void gs_cell_free(struct gs_cell *cell); /* the cell must not be in any table or list */
 struct gs_cell *gs_cell_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Returns the aggregate's table entry, which is created with an empty state if there is none. Returns NULL when out of
  * memory, if the type or id is invalid, or if the aggregate is foreign (foreign.h). */
 struct gs_cell *gs_cell_get(struct gs_core *core, struct gs_slice type, struct gs_slice id);
-/* Attaches a loaded state to a table entry that has none in memory, and takes ownership of `aggregate`. Returns 0, or
- * GS_ENOMEM after freeing the aggregate. */
-int gs_cell_warm_up(struct gs_cell *cell, struct gs_aggregate *aggregate);
+/* Attaches a loaded state to a table entry that has none in memory, and takes ownership of `aggregate`. */
+void gs_cell_warm_up(struct gs_cell *cell, struct gs_aggregate *aggregate);
 /* Frees the aggregate's state in memory and `cell->warm`. The table entry itself remains. */
 void gs_cell_cool(struct gs_cell *cell);
 /* Adds a table entry for each checkpointed aggregate in `states`, without loading its state. The names must be valid.
- * Returns 0, GS_ENOMEM, or GS_EINVAL if an entry already exists. */
+ * Returns 0 or GS_EINVAL if an entry already exists. */
 int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, uint32_t count,
                       struct gs_cell **ret_cells);
 /* Applies an event's delta to an aggregate in memory, and increments its version. Records the change as part of the
@@ -196,17 +195,17 @@ int gs_cells_add_cold(struct gs_core *core, const struct gs_keep_state *states, 
 int gs_cell_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
                   const struct gs_delta *delta);
 /* Notifies those modules of a delta in a redo list (cold/redo.h) that derive something from the delta alone. */
-int gs_cell_note_postponed(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
-                           const struct gs_delta *delta);
+void gs_cell_note_postponed(struct gs_core *core, struct gs_cell *cell, const struct gs_event *event,
+                            const struct gs_delta *delta);
 void gs_cell_drop_view(struct gs_core *core, struct gs_cell *cell);
-/* Returns a reference to a view (the rendered JSON and ETag) of the aggregate's current state, or NULL when out of
- * memory. Pass a NULL `cell` for an aggregate that was never written. */
+/* Returns a reference to a view (the rendered JSON and ETag) of the aggregate's current state. Pass a NULL `cell` for
+ * an aggregate that was never written. */
 struct gs_view *gs_cell_view(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id);
 /* Returns a view (rendered JSON) of the aggregate like gs_cell_view, but with only the selected fields. */
 struct gs_view *gs_cell_show(struct gs_core *core, struct gs_cell *cell, struct gs_slice type, struct gs_slice id,
                              const struct gs_view_fields *fields);
-/* Returns a new, unshared view with the aggregate's version and ETag but without its JSON document, which may be large.
- * Returns NULL when out of memory. */
+/* Returns a new, unshared view with the aggregate's version and ETag but without its JSON document, which may be
+ * large. */
 struct gs_view *gs_cell_tag(const struct gs_core *core, const struct gs_cell *cell);
 /* Replaces an aggregate's state and version, and takes ownership of `aggregate`. All earlier changes of the aggregate
  * must already be on disk. */
@@ -216,11 +215,11 @@ int gs_cell_replace(struct gs_core *core, struct gs_cell *cell, struct gs_aggreg
  * state. Returns 0 or GS_ENOMEM. */
 int gs_cell_changed(struct gs_core *core, struct gs_cell *cell);
 /* Updates the aggregate's entries in the indexes and in the list of existing aggregates, or removes them if it is
- * deleted or expired. The state must be in memory unless `cell->expired` is set. Returns 0 or GS_ENOMEM. */
-int gs_cell_relist(struct gs_core *core, struct gs_cell *cell);
+ * deleted or expired. The state must be in memory unless `cell->expired` is set. */
+void gs_cell_relist(struct gs_core *core, struct gs_cell *cell);
 /* Updates the indexes and the list of existing aggregates like gs_cell_relist, given that `delta` is the aggregate's
  * only change since the last update. Pass NULL if anything may have changed. */
-int gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
+void gs_cell_relist_delta(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 void gs_cell_etag(const struct gs_cell *cell, char ret_etag[GS_ETAG_SIZE]);
 /* Drops the cached JSON views of all aggregates. Call it when the origin names in them have changed. */
 void gs_cells_forget_views(struct gs_core *core);
@@ -233,8 +232,7 @@ void gs_cells_abandon(struct gs_core *core);
 
 /* Marks all cached views as outdated, because a name, an owner region or an access rule in them has changed. */
 void gs_cells_invalidate_views(struct gs_core *core);
-/* Adds an aggregate to the sorted list of existing aggregates at startup, without loading its state from disk. Returns
- * 0 or GS_ENOMEM. */
-int gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell);
+/* Adds an aggregate to the sorted list of existing aggregates at startup, without loading its state from disk. */
+void gs_cells_list_restored(struct gs_core *core, struct gs_cell *cell);
 
 #endif

@@ -35,8 +35,9 @@ bool gs_erasure_is_recorded(const struct gs_core *core, struct gs_slice type, st
 
 /* This node's newest events enter the applied vector only when their batch is sealed. */
 static int move_horizon(struct gs_core *core) {
-    int error = gs_vector_copy(&core->erasures->horizon, &core->origins.applied);
-    if (error == 0 && core->origins.self != NULL && core->log.writer.count > 0) {
+    gs_vector_copy(&core->erasures->horizon, &core->origins.applied);
+    int error = 0;
+    if (core->origins.self != NULL && core->log.writer.count > 0) {
         const struct gs_head own = {.origin = core->origins.self->origin,
                                     .seq = core->log.writer.first_seq + core->log.writer.count - 1};
         error = gs_vector_set(&core->erasures->horizon, &own);
@@ -78,63 +79,70 @@ int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, s
     return 0;
 }
 
-static int push(struct gs_erased_cells *list, struct gs_cell *cell) {
-    if (gs_array_reserve((void **)&list->cells, &list->capacity, list->count, sizeof(struct gs_cell *)) != 0) {
-        return GS_ENOMEM;
-    }
+static void push(struct gs_erased_cells *list, struct gs_cell *cell) {
+    gs_array_reserve((void **)&list->cells, &list->capacity, list->count, sizeof(struct gs_cell *));
     list->cells[list->count++] = cell;
-    return 0;
 }
 
-static int mark(struct gs_core *core, struct gs_cell *cell) {
+static void mark(struct gs_core *core, struct gs_cell *cell) {
     cell->erased = true;
     gs_waits_wake(core);                    /* a write that waits for rights or for the home is rejected now */
     gs_quarantine_note_rights_change(core); /* a batch that overspent on this aggregate is valid now */
-    return push(&core->erasures->all, cell);
+    push(&core->erasures->all, cell);
 }
 
-static int request_checkpoint(struct gs_core *core, struct gs_cell *cell) {
+static void request_checkpoint(struct gs_core *core, struct gs_cell *cell) {
     struct gs_erased_cells *unkept = &core->erasures->unkept;
     bool is_listed = unkept->count > 0 && unkept->cells[unkept->count - 1] == cell;
-    return !cell->behind || is_listed ? 0 : push(unkept, cell);
+    if (cell->behind && !is_listed) {
+        push(unkept, cell);
+    }
 }
 
-int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell) {
-    int error = cell->erased ? 0 : mark(core, cell);
-    return error != 0 ? error : request_checkpoint(core, cell);
+void gs_erasure_follow(struct gs_core *core, struct gs_cell *cell) {
+    if (!cell->erased) {
+        mark(core, cell);
+    }
+    request_checkpoint(core, cell);
 }
 
-int gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell) {
+void gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell) {
     bool is_foreign = false;
-    int error =
-        gs_slice_is(gs_cell_type(cell), GS_ERASURE_TYPE) ? gs_foreign_erasure_follow(core, cell, &is_foreign) : 0;
-    return is_foreign ? request_checkpoint(core, cell) : error;
+    if (gs_slice_is(gs_cell_type(cell), GS_ERASURE_TYPE)) {
+        gs_foreign_erasure_follow(core, cell, &is_foreign);
+    }
+    if (is_foreign) {
+        request_checkpoint(core, cell);
+    }
 }
 
 bool gs_erasure_is_leaf(const struct gs_core *core, const struct gs_cell *cell, const gs_hash *leaf) {
     struct gs_aggregate *erased = gs_aggregate_new(NULL);
     gs_hash expected;
     gs_aggregate_erase(erased);
-    int error = gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, erased, &expected);
+    gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, erased, &expected);
     gs_aggregate_free(erased);
-    return error == 0 && memcmp(&expected, leaf, sizeof expected) == 0;
+    return memcmp(&expected, leaf, sizeof expected) == 0;
 }
 
-int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
-    return gs_erasure_is_leaf(core, cell, leaf) ? mark(core, cell) : 0;
+void gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
+    if (gs_erasure_is_leaf(core, cell, leaf)) {
+        mark(core, cell);
+    }
 }
 
-int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell) {
+void gs_erasure_kept(struct gs_core *core, struct gs_cell *cell) {
     struct gs_erasures *erasures = core->erasures;
     struct gs_held_erasure held = {.cell = cell, .since_mono_ms = core->mono_ms};
     if (cell->behind) {
-        return 0;
+        return;
     }
-    (void)gs_array_reserve((void **)&erasures->held, &erasures->held_capacity, erasures->held_count, sizeof held);
-    const int error = erasures->has_vector ? 0 : gs_vector_copy(&held.vector, &core->origins.applied);
+    gs_array_reserve((void **)&erasures->held, &erasures->held_capacity, erasures->held_count, sizeof held);
+    if (!erasures->has_vector) {
+        gs_vector_copy(&held.vector, &core->origins.applied);
+    }
     erasures->has_vector = true;
     erasures->held[erasures->held_count++] = held;
-    return error;
 }
 
 enum gs_erasure_wait gs_erasure_awaits(const struct gs_core *core, const struct gs_cell *cell,
@@ -148,16 +156,13 @@ enum gs_erasure_wait gs_erasure_awaits(const struct gs_core *core, const struct 
     return is_held ? erasures->wait : GS_ERASURE_AWAITS_NOTHING;
 }
 
-static int report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, struct gs_slice name) {
-    if (gs_array_reserve((void **)names, capacity, *count, sizeof **names) != 0) {
-        return GS_ENOMEM;
-    }
+static void report(struct gs_slice **names, uint32_t *count, uint32_t *capacity, struct gs_slice name) {
+    gs_array_reserve((void **)names, capacity, *count, sizeof **names);
     (*names)[(*count)++] = name;
-    return 0;
 }
 
-int gs_erasure_report_removable(struct gs_update *update, struct gs_slice name) {
-    return report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity, name);
+void gs_erasure_report_removable(struct gs_update *update, struct gs_slice name) {
+    report(&update->erased_kept, &update->erased_kept_count, &update->erased_kept_capacity, name);
 }
 
 /* A volatile aggregate is deleted under its present stamp. States of other regions are no longer accepted. */
@@ -178,45 +183,51 @@ static int delete_volatile(struct gs_core *core, const struct gs_cell *erased, s
 }
 
 /* After a start, erasures that a fork decision has removed from the log are reported before they are written again. */
-static int report_start(struct gs_core *core, struct gs_update *update) {
+static void report_start(struct gs_core *core, struct gs_update *update) {
     struct gs_erasures *erasures = core->erasures;
-    int error = 0;
     erasures->has_started = true;
     gs_foreign_erasures_note_checkpoint(core);
-    for (uint32_t i = 0; error == 0 && i < erasures->all.count; i++) {
+    for (uint32_t i = 0; i < erasures->all.count; i++) {
         struct gs_cell *cell = erasures->all.cells[i];
-        error = cell->behind ? request_checkpoint(core, cell) : gs_erasure_kept(core, cell);
+        if (cell->behind) {
+            request_checkpoint(core, cell);
+        } else {
+            gs_erasure_kept(core, cell);
+        }
     }
-    for (uint32_t i = 0; error == 0 && i < erasures->cut_count; i++) {
-        error = report(&update->erased, &update->erased_count, &update->erased_capacity, erasures->cut[i].name);
+    for (uint32_t i = 0; i < erasures->cut_count; i++) {
+        report(&update->erased, &update->erased_count, &update->erased_capacity, erasures->cut[i].name);
     }
-    return error;
 }
 
-static int report_foreign(struct gs_core *core, struct gs_update *update) {
+static void report_foreign(struct gs_core *core, struct gs_update *update) {
     struct gs_slice name;
-    int error = 0;
-    while (error == 0 && gs_foreign_erasures_take_unreported(core, &name)) {
-        error = report(&update->erased, &update->erased_count, &update->erased_capacity, name);
+    while (gs_foreign_erasures_take_unreported(core, &name)) {
+        report(&update->erased, &update->erased_count, &update->erased_capacity, name);
     }
-    while (error == 0 && gs_foreign_erasures_take_removable(core, &name)) {
-        error = gs_erasure_report_removable(update, name);
+    while (gs_foreign_erasures_take_removable(core, &name)) {
+        gs_erasure_report_removable(update, name);
     }
-    return error;
 }
 
 int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
     struct gs_erasures *erasures = core->erasures;
-    int error = erasures->has_started ? 0 : report_start(core, update);
+    if (!erasures->has_started) {
+        report_start(core, update);
+    }
+    int error = 0;
     if (erasures->reported < erasures->all.count) {
         gs_ledger_erase(core);
     }
     for (; error == 0 && erasures->reported < erasures->all.count; erasures->reported++) {
         const struct gs_cell *cell = erasures->all.cells[erasures->reported];
-        error = report(&update->erased, &update->erased_count, &update->erased_capacity, cell->entry.key);
-        error = error != 0 ? error : delete_volatile(core, cell, update);
+        report(&update->erased, &update->erased_count, &update->erased_capacity, cell->entry.key);
+        error = delete_volatile(core, cell, update);
     }
-    return error == 0 && core->config.is_successor ? report_foreign(core, update) : error;
+    if (error == 0 && core->config.is_successor) {
+        report_foreign(core, update);
+    }
+    return error;
 }
 
 void gs_erasures_close(struct gs_core *core) {

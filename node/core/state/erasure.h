@@ -63,14 +63,14 @@ bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem);
 /* Marks an aggregate as erased, and queues it for the next checkpoint if necessary. Call it when the aggregate's state
  * in memory has become the erased state. */
-int gs_erasure_follow(struct gs_core *core, struct gs_cell *cell);
+void gs_erasure_follow(struct gs_core *core, struct gs_cell *cell);
 /* Call in a successor when a cell was restored or changed, because it may record the erasure of a foreign aggregate. */
-int gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell);
+void gs_erasure_follow_record(struct gs_core *core, struct gs_cell *cell);
 /* Call at startup for a checkpointed aggregate that no longer exists and is not loaded. Marks it as erased if `leaf`,
  * its hash in the digest, is the hash of the erased state. */
-int gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
+void gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf);
 /* Call when a checkpoint with this erased aggregate is on disk. Begins its hold, unless it has changed since. */
-int gs_erasure_kept(struct gs_core *core, struct gs_cell *cell);
+void gs_erasure_kept(struct gs_core *core, struct gs_cell *cell);
 /* Removes the conflict ledger's data and the volatile states of newly erased aggregates, and reports their names in
  * `update`. Runs at the end of each step of the core. */
 int gs_erasures_step(struct gs_core *core, struct gs_update *update);
@@ -78,7 +78,7 @@ void gs_erasures_close(struct gs_core *core);
 
 /* Ends the holds that are no longer needed, oldest first, and reports their names in `update` (erasure_hold.c). */
 int gs_erasures_release(struct gs_core *core, struct gs_update *update);
-int gs_erasure_report_removable(struct gs_update *update, struct gs_slice name);
+void gs_erasure_report_removable(struct gs_update *update, struct gs_slice name);
 /* Returns what the aggregate's hold waits for. `*ret_receiver` is the key of the peer that loads the snapshot. */
 enum gs_erasure_wait gs_erasure_awaits(const struct gs_core *core, const struct gs_cell *cell,
                                        gs_public_key *ret_receiver);
@@ -86,7 +86,7 @@ enum gs_erasure_wait gs_erasure_awaits(const struct gs_core *core, const struct 
 /* The next two functions restore lost gs.erase events (erasure_repeat.c). */
 /* Collects the erasures among the log records that were removed when a fork was resolved, so that they can be written
  * again. `name` and `bytes` are a stored metadata file, which is ignored unless it holds removed records. */
-int gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
+void gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Writes a new gs.erase event for the erasures whose events are missing from the log. Returns 0 or a fatal error. */
 int gs_erasures_tick(struct gs_core *core, struct gs_update *update);
 

@@ -52,7 +52,7 @@ int gs_erasures_release(struct gs_core *core, struct gs_update *update) {
     while (error == 0 && count < erasures->held_count && count < RELEASES_PER_STEP &&
            (erasures->wait = find_wait(core, &erasures->held[count], &copied)) == GS_ERASURE_AWAITS_NOTHING) {
         gs_vector_close(&erasures->held[count].vector);
-        error = gs_erasure_report_removable(update, erasures->held[count++].cell->entry.key);
+        gs_erasure_report_removable(update, erasures->held[count++].cell->entry.key);
     }
     gs_vector_close(&copied);
     erasures->held_count -= count;

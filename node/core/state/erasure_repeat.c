@@ -40,25 +40,21 @@ static struct gs_erasure_record read_decision(const struct gs_core *core, const 
     return erasure;
 }
 
-static int add_cut(struct gs_core *core, const struct gs_event *event, const struct gs_event_change *change) {
+static void add_cut(struct gs_core *core, const struct gs_event *event, const struct gs_event_change *change) {
     struct gs_erasures *erasures = core->erasures;
     struct gs_cut_erasure cut = {.erasure = read_decision(core, event, change)};
     uint8_t key[GS_CELL_KEY_MAX];
     cut.name = copy_slice(&erasures->arena, gs_cell_key(change->aggregate_type, change->aggregate_id, key));
     cut.erasure.reason = copy_slice(&erasures->arena, cut.erasure.reason);
     cut.erasure.by = copy_slice(&erasures->arena, cut.erasure.by);
-    if (cut.name.bytes == NULL || cut.erasure.reason.bytes == NULL || cut.erasure.by.bytes == NULL ||
-        gs_array_reserve((void **)&erasures->cut, &erasures->cut_capacity, erasures->cut_count, sizeof cut) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_reserve((void **)&erasures->cut, &erasures->cut_capacity, erasures->cut_count, sizeof cut);
     cut.erasure.type = gs_slice_make(cut.name.bytes, change->aggregate_type.length);
     cut.erasure.id = gs_slice_make(cut.name.bytes + change->aggregate_type.length + 1, change->aggregate_id.length);
     erasures->cut[erasures->cut_count++] = cut;
-    return 0;
 }
 
 /* gs_import_recover has verified the record. */
-static int find_in_record(struct gs_core *core, const struct gs_record *record) {
+static void find_in_record(struct gs_core *core, const struct gs_record *record) {
     struct gs_batch_head head;
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
@@ -66,30 +62,31 @@ static int find_in_record(struct gs_core *core, const struct gs_record *record) 
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
     error = error != 0 ? error : gs_record_attach(record, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
-        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
-            error = events[i].changes[j].delta.erases ? add_cut(core, &events[i], &events[i].changes[j]) : 0;
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
+            if (events[i].changes[j].delta.erases) {
+                add_cut(core, &events[i], &events[i].changes[j]);
+            }
         }
     }
     gs_arena_close(&arena);
-    return error == GS_ENOMEM ? error : 0;
 }
 
-int gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
+void gs_erasures_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
     if (strncmp(name, GS_NOTE_IMPORT, sizeof GS_NOTE_IMPORT - 1) != 0 &&
         strncmp(name, GS_NOTE_LEFT, sizeof GS_NOTE_LEFT - 1) != 0) {
-        return 0;
+        return;
     }
     struct gs_reader reader;
     struct gs_record record;
-    int error = 0;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     reader.nodes_left = UINT32_MAX;
     (void)gs_read_array(&reader, 4);
     (void)gs_read_uint(&reader); /* the version of the note */
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0 && error == 0; left--) {
-        error = gs_record_read(&reader, &record) == 0 ? find_in_record(core, &record) : 0;
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
+        if (gs_record_read(&reader, &record) == 0) {
+            find_in_record(core, &record);
+        }
     }
-    return error;
 }
 
 /* 0; GS_EBUSY or GS_EINVAL: not now; else a failure of the core. */
@@ -102,8 +99,8 @@ static int write_unless_recorded(struct gs_core *core, const struct gs_erasure_r
     }
     struct gs_arena arena = {0};
     struct gs_write write;
-    int error = gs_erasure_write(erasure, &arena, &write);
-    error = error != 0 ? error : gs_write_own(core, &write);
+    gs_erasure_write(erasure, &arena, &write);
+    int error = gs_write_own(core, &write);
     gs_arena_close(&arena);
     *written += 1;
     return error;

@@ -4,8 +4,8 @@
 #include "node/base/time_slice.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
-#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/acting.h"
 #include "node/core/peers/members.h"
@@ -80,15 +80,12 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     gs_aggregate_names(cell->aggregate, &(struct gs_path){0}, &names);
     gs_reader_init(&reader, names.bytes, names.length);
     reader.nodes_left = UINT32_MAX;
-    uint32_t count = names.failed == 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
+    uint32_t count = gs_read_array(&reader, UINT32_MAX);
     struct gs_slice *paths = gs_arena_alloc(&arena, (count + (size_t)1) * sizeof *paths);
     struct gs_op *ops = gs_arena_alloc(&arena, (count + (size_t)1) * sizeof *ops);
-    int error = names.failed != 0 || paths == NULL || ops == NULL ? GS_ENOMEM : 0;
-    if (error == 0) {
-        paths[0] = gs_slice_make(GS_EXPIRY_NAME, strlen(GS_EXPIRY_NAME));
-        ops[0] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = paths}, .type = GS_TYPE_MAP};
-    }
-    for (uint32_t i = 1; i <= count && error == 0; i++) {
+    paths[0] = gs_slice_make(GS_EXPIRY_NAME, strlen(GS_EXPIRY_NAME));
+    ops[0] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = paths}, .type = GS_TYPE_MAP};
+    for (uint32_t i = 1; i <= count; i++) {
         paths[i] = gs_read_str(&reader, SIZE_MAX);
         ops[i] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &paths[i]}, .leaves_rights = true};
     }
@@ -100,7 +97,7 @@ static int delete_parts(struct gs_core *core, const struct gs_cell *cell, const 
     struct gs_write parts = *whole;
     parts.event_type = gs_slice_make(GS_EXPIRY_DELETED_EVENT_TYPE, strlen(GS_EXPIRY_DELETED_EVENT_TYPE));
     parts.changes = &fields;
-    error = error != 0 ? error : gs_write_parts(core, &parts, true);
+    int error = gs_write_parts(core, &parts, true);
     gs_buffer_close(&names);
     gs_arena_close(&arena);
     return error == GS_EBUSY || error == GS_ETOOBIG ? 0 : error;
@@ -120,7 +117,7 @@ static int write_event(struct gs_core *core, struct gs_cell *cell, const char *t
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    const int error = data.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    const int error = gs_write_own(core, &write);
     const int failed = error == GS_EBUSY && change.kind == GS_WRITE_DELETE ? delete_parts(core, cell, &write) : 0;
     core->stats.timers_skipped += error == 0 ? timers : 0;
     gs_buffer_close(&data);
@@ -141,7 +138,10 @@ int gs_expiry_announce(struct gs_core *core, struct gs_cell *cell) {
 
 int gs_expiry_delete_as(struct gs_core *core, struct gs_cell *cell, const char *event_type) {
     const int error = write_event(core, cell, event_type, (struct gs_write_change){.kind = GS_WRITE_DELETE});
-    return error != 0 ? error : gs_expiry_hide_rights(core, cell);
+    if (error == 0) {
+        gs_expiry_hide_rights(core, cell);
+    }
+    return error;
 }
 
 /* Up to release 0.8, the announcement itself could report the expiry. */
@@ -186,13 +186,13 @@ static bool awaits_timers(const struct gs_core *core, const struct gs_cell *cell
 }
 
 /* Requests the evicted states at the top of the heap. */
-static int ask_for_due(struct gs_core *core) {
+static void ask_for_due(struct gs_core *core) {
     const struct gs_expiry_heap *overdue = &core->expiries->overdue;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && core->stats.cold > 0 && i < overdue->count && i < 2 * PER_TICK; i++) {
-        error = overdue->items[i].ms <= gs_removal_time_ms(core) ? gs_cold_ask(core, overdue->items[i].cell) : 0;
+    for (uint32_t i = 0; core->stats.cold > 0 && i < overdue->count && i < 2 * PER_TICK; i++) {
+        if (overdue->items[i].ms <= gs_removal_time_ms(core)) {
+            gs_cold_ask(core, overdue->items[i].cell);
+        }
     }
-    return error;
 }
 
 /* Live queries show an expiry from its announcement on, so that does not wait for an unreachable owner. */
@@ -206,20 +206,19 @@ static bool is_left_to_owner(const struct gs_core *core, const struct gs_expiry 
 static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     struct gs_expiry expiry;
     int home = gs_home_load(core, gs_cell_type(cell), gs_cell_id(cell));
-    if (home == GS_ENOMEM) {
-        return home;
-    }
     if (cell->aggregate == NULL || home != 0) { /* it is being loaded; an unreadable one must not block others */
         bool unreadable =
             cell->unreadable || (home != 0 && gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell))->unreadable);
-        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + (unreadable ? REJECTED_MS : LOADING_MS));
+        gs_expiry_put(core, cell, gs_removal_time_ms(core) + (unreadable ? REJECTED_MS : LOADING_MS));
+        return 0;
     }
     if (!gs_expiry_find(cell, &expiry) ||
         (!cell->announced && (expiry.is_announced || !gs_expiry_has_passed(core, expiry.at_ms)))) {
         return gs_expiry_review(core, cell);
     }
     if (!gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) { /* only the home deletes it */
-        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + ELSEWHERE_MS);
+        gs_expiry_put(core, cell, gs_removal_time_ms(core) + ELSEWHERE_MS);
+        return 0;
     }
     const bool is_owner = gs_expiry_is_owner(core, cell, &expiry);
     const bool is_new = !expiry.is_left && !expiry.is_announced;
@@ -227,10 +226,12 @@ static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     const uint64_t late_ms = now_ms - expiry.at_ms;
     if (is_new && !is_owner && is_left_to_owner(core, &expiry, late_ms)) {
         const uint64_t pause_ms = late_ms < GS_EXPIRY_PATIENCE_MS ? GS_EXPIRY_PATIENCE_MS - late_ms : late_ms;
-        return gs_expiry_put(core, cell, now_ms + (pause_ms < BACKLOG_MS ? pause_ms : BACKLOG_MS));
+        gs_expiry_put(core, cell, now_ms + (pause_ms < BACKLOG_MS ? pause_ms : BACKLOG_MS));
+        return 0;
     }
     if (is_new && awaits_timers(core, cell, gs_home_step_of(core, gs_cell_type(cell)) == GS_HOME_OWNED, late_ms)) {
-        return gs_expiry_put(core, cell, now_ms + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));
+        gs_expiry_put(core, cell, now_ms + (late_ms < ELSEWHERE_MS ? TIMERS_MS : ELSEWHERE_MS));
+        return 0;
     }
     const bool needs_acks = expiry.is_announced || gs_expiry_needs_acks(core, gs_cell_type(cell));
     if (needs_acks && !is_new && !(is_owner && gs_expiry_is_acknowledged(core, cell))) {
@@ -242,8 +243,10 @@ static int advance_one(struct gs_core *core, struct gs_cell *cell) {
     if (error != 0 && error != GS_EINVAL) {
         return error;
     }
-    return cell->expiry != 0 && !cell->awaits_acks ? gs_expiry_put(core, cell, gs_removal_time_ms(core) + REJECTED_MS)
-                                                   : 0;
+    if (cell->expiry != 0 && !cell->awaits_acks) {
+        gs_expiry_put(core, cell, gs_removal_time_ms(core) + REJECTED_MS);
+    }
+    return 0;
 }
 
 /* An announced expiry needs no pause after a start, because it waits for acknowledgments. */
@@ -265,9 +268,10 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
     expiries->started_mono_ms = core->mode.waiting_for_peers ? core->mono_ms : expiries->started_mono_ms;
     if (expiries->acks.waiting.count > 0 && core->mono_ms >= expiries->acks.refresh_mono_ms) {
         expiries->acks.refresh_mono_ms = core->mono_ms + ACKS_MS;
-        if (gs_expiry_acks_refresh(core) != 0 || gs_expiry_release(core, GS_EXPIRY_HIDE_PER_STEP) != 0) {
+        if (gs_expiry_acks_refresh(core) != 0) {
             return GS_ENOMEM;
         }
+        gs_expiry_release(core, GS_EXPIRY_HIDE_PER_STEP);
     }
     if (!is_due(core)) {
         return 0;
@@ -276,7 +280,8 @@ int gs_expiry_tick(struct gs_core *core, struct gs_update *update) {
         pause_for(core, core->mode.waiting_for_peers ? START_MS : BUSY_MS);
         return 0;
     }
-    int error = ask_for_due(core);
+    ask_for_due(core);
+    int error = 0;
     struct gs_time_slice slice = {.clock_us = core->config.busy_us};
     for (int i = 0; error == 0 && i < PER_TICK && is_due(core) && gs_time_slice_continues(&slice); i++) {
         error = advance_one(core, expiries->overdue.items[0].cell);
@@ -309,7 +314,7 @@ uint64_t gs_expiry_hasten(struct gs_core *core) {
     expiries->not_before_mono_ms = 0;
     if (first != NULL && first->ms <= now_ms + ELSEWHERE_MS &&
         (first->cell->aggregate == NULL || !gs_timers_delay_expiry(core, first->cell, true))) {
-        (void)gs_expiry_put(core, first->cell, now_ms); /* a cell that is in the heap needs no memory */
+        gs_expiry_put(core, first->cell, now_ms);
         return now_ms;
     }
     return expiries->upcoming.count > 0 ? expiries->upcoming.items[0].ms : UINT64_MAX;

@@ -10,7 +10,7 @@
  *    earlier (timers/tickets.h). It hides the aggregate whatever a region's clock says, so no region that has it
  *    accepts a renewal. A concurrent renewal makes it void.
  * 3. The owner *deletes* the aggregate when every acting member has acknowledged all of its events. Every renewal has
- *    then arrived, except those that a suspension has lost (forks/merge_plan.c).
+ *    then arrived, except those that a suspension has lost (merge/merge_plan.c).
  *
  * A home or the only acting member has every renewal, and skips the announcement.
  *
@@ -75,11 +75,11 @@ int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell);
 int gs_expiry_review(struct gs_core *core, struct gs_cell *cell);
 /* Schedules the next stage of the aggregate's expiry for `at_ms`. At that time, a visible aggregate is hidden from
  * clients, and an already hidden one is considered for deletion. */
-int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
+void gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms);
 /* Leaves a hidden aggregate in memory unvisited until this region owns it and has all acknowledgments. */
 int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struct gs_expiry *expiry);
 /* Schedules up to `limit` aggregates for which that wait has ended. */
-int gs_expiry_release(struct gs_core *core, uint32_t limit);
+void gs_expiry_release(struct gs_core *core, uint32_t limit);
 /* Returns the number of aggregates in that wait. */
 uint32_t gs_expiry_waiting_count(const struct gs_core *core);
 /* Removes the aggregate from the expiry schedule, if it is scheduled. */
@@ -89,18 +89,18 @@ void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell);
 int gs_expiry_advance(struct gs_core *core, uint32_t limit);
 /* Hides the aggregate from clients if its expiry time has passed. `cell` may be NULL, and its state need not be in
  * memory. */
-int gs_expiry_check(struct gs_core *core, struct gs_cell *cell);
+void gs_expiry_check(struct gs_core *core, struct gs_cell *cell);
 /* Hides the aggregate from clients if only unspent rights of bounded counters remain in it. Call it after applying the
  * gs.expired event that deletes the aggregate, or restoring such a state, which need not be in memory. */
-int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell);
+void gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell);
 /* True if any aggregate is hidden as expired, or is due to be hidden. Otherwise callers can skip gs_expiry_check. */
 bool gs_expiry_any(const struct gs_core *core);
 
 /* These write, read and search GS_NOTE_REMAINS if `remains` is true, and otherwise GS_NOTE_EXPIRING (expiry_list.c).
  * The search returns the expiry time, 0 if it has passed or is unknown, or UINT64_MAX if there is no entry. */
 void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_buffer *out);
-int gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the latter; 0 or GS_ENOMEM */
-int gs_expiry_list_review(struct gs_core *core); /* removes it unless a merge is pending; 0 or GS_ENOMEM */
+void gs_expiry_list_save(struct gs_core *core, struct gs_update *update); /* the latter */
+void gs_expiry_list_review(struct gs_core *core);                         /* removes it unless a merge is pending */
 int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_slice bytes); /* as gs_core_note */
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains);
 /* Call it for each applied event. It records that an expiry has deleted an aggregate whose lost writes are still to be
@@ -108,7 +108,7 @@ uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *c
 void gs_expiry_list_notice(struct gs_core *core, const struct gs_cell *cell, const struct gs_event *event);
 bool gs_expiry_list_is_deleted(const struct gs_core *core, const struct gs_cell *cell);
 /* Saves those records. Call it with each checkpoint, because a start does not replay the events before it. */
-int gs_expiry_list_keep(struct gs_core *core, struct gs_update *update);
+void gs_expiry_list_keep(struct gs_core *core, struct gs_update *update);
 
 /* Call it before a peer's batch is applied, with its aggregates in memory (expiry_apply.c). Returns 0, GS_EGAP if the
  * batch must wait (a retry is scheduled), or a fatal error. */

@@ -2,8 +2,8 @@
 
 #include "node/base/assertion.h"
 #include "node/core/drain/drain.h"
-#include "node/core/forks/merge.h"
 #include "node/core/home/home.h"
+#include "node/core/merge/merge.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/acting.h"
@@ -102,7 +102,8 @@ static int list_acknowledged(const struct gs_core *core, const gs_public_key *ke
 
 /* Other regions may have other events under the numbers of a forked origin. */
 static int list_stable(const struct gs_core *core, struct gs_vector *stable) {
-    int error = gs_vector_copy(stable, &core->log.stored);
+    gs_vector_copy(stable, &core->log.stored);
+    int error = 0;
     stable->count = gs_merge_is_pending(core) ? 0 : stable->count;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         if (core->origins.list[i]->forked) {

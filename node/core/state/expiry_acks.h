@@ -6,7 +6,7 @@
  *
  * A member acknowledges an event with any batch of its latest origin that depends on it. That batch follows every
  * renewal that the member had accepted. The exception is a region that writes while its merge is paused
- * (forks/merge.h). It sets /merging of its gs.member aggregate first, and no aggregate is deleted meanwhile.
+ * (merge/merge.h). It sets /merging of its gs.member aggregate first, and no aggregate is deleted meanwhile.
  *
  * An owner may not know of a new origin, so such an origin changes an expiring aggregate only after an acting member
  * has acknowledged it. That member has either passed on the announcement by then, or shows the new origin to the owner
@@ -48,7 +48,7 @@ bool gs_expiry_member_is_merging(const struct gs_core *core, const gs_public_key
 /* True if this region or another one may still merge events that precede its acknowledgments. */
 bool gs_expiry_any_member_is_merging(const struct gs_core *core);
 
-/* Reads the members' acknowledgments, and ends the rounds that they cover. Returns 0 or GS_ENOMEM. */
+/* Reads the members' acknowledgments, and ends the rounds that they cover. */
 int gs_expiry_acks_refresh(struct gs_core *core);
 
 /* For the remaining functions, the aggregate must be in memory. */

@@ -55,8 +55,9 @@ static bool leaves_fragment(const struct gs_cell *cell, const struct gs_delta *d
     struct gs_buffer before = {0};
     struct gs_buffer after = {0};
     struct gs_aggregate *rest = gs_aggregate_clone(cell->aggregate, NULL);
+    gs_aggregate_apply(rest, deletion);
     const bool leaves =
-        gs_aggregate_apply(rest, deletion) == 0 && gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
+        gs_aggregate_last_expire(cell->aggregate, &(struct gs_expiry){0}) &&
         gs_aggregate_write_value(cell->aggregate, &before) == 0 && gs_aggregate_write_value(rest, &after) == 0 &&
         gs_slice_compare(gs_slice_make(before.bytes, before.length), gs_slice_make(after.bytes, after.length)) != 0;
     gs_buffer_close(&before);
@@ -65,7 +66,9 @@ static bool leaves_fragment(const struct gs_cell *cell, const struct gs_delta *d
     return leaves;
 }
 
-/* Both deletions are stored together. A node that will not write again soon holds no batch up. */
+/* This code exists only for old data: it reads the events with which releases 0.7 and 0.8 reused an expired id, and
+ * runs before a received batch is applied. Both deletions are stored together. A node that will not write again soon
+ * holds no batch up. */
 int gs_expiry_precede(struct gs_core *core, const struct gs_batch_head *head, const struct gs_event *events) {
     int error = 0;
     for (const struct gs_event *it = events; it < events + head->count && error == 0; it++) {
@@ -127,14 +130,17 @@ int gs_expiry_apply(struct gs_core *core, struct gs_cell *cell, const struct gs_
         error = note_deletion(core, cell, head, delta);
     }
     error = error != 0 ? error : gs_cell_apply(core, cell, event, delta);
-    error = error == 0 && expires ? gs_expiry_hide_rights(core, cell) : error;
+    if (error == 0 && expires) {
+        gs_expiry_hide_rights(core, cell);
+    }
     if (error != 0 || core->mode.recovering || !cell->expired || cell->expiry == 0) {
         return error;
     }
     if (cell->announced) {
         gs_ack_schedule(core, 0);                                          /* a write may be waiting for it */
     } else if (was_announced || (!announces && gs_expiry_renews(delta))) { /* more renewals are probably on their way */
-        return gs_expiry_put(core, cell, gs_removal_time_ms(core) + GS_EXPIRY_PATIENCE_MS);
+        gs_expiry_put(core, cell, gs_removal_time_ms(core) + GS_EXPIRY_PATIENCE_MS);
+        return 0;
     }
     return 0;
 }

@@ -2,9 +2,9 @@
 #include "gossip/bytes.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
-#include "node/core/forks/lost_writes.h"
-#include "node/core/forks/merge.h"
 #include "node/core/log/keeping.h"
+#include "node/core/merge/lost_writes.h"
+#include "node/core/merge/merge.h"
 #include "node/core/replica.h"
 #include "node/core/state/private.h"
 #include "node/model/event_types.h"
@@ -62,24 +62,27 @@ void gs_expiry_list_write(const struct gs_core *core, bool remains, struct gs_bu
     }
 }
 
-int gs_expiry_list_save(struct gs_core *core, struct gs_update *update) {
+void gs_expiry_list_save(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer times = {0};
     const struct gs_buffer *known = &core->expiries->list;
     if (gs_merge_is_pending(core)) {
         gs_buffer_append(&times, known->bytes, known->length < LIST_BYTES_MAX ? known->length : LIST_BYTES_MAX);
     }
     gs_expiry_list_write(core, false, &times);
-    return gs_update_note(update, GS_NOTE_EXPIRING, &times);
+    gs_update_note(update, GS_NOTE_EXPIRING, &times);
 }
 
-int gs_expiry_list_review(struct gs_core *core) {
+void gs_expiry_list_review(struct gs_core *core) {
     const bool is_outdated = core->expiries->list.length > 0 && !gs_merge_is_pending(core);
-    const int error = is_outdated ? gs_update_note(&core->later, GS_NOTE_EXPIRING, &(struct gs_buffer){0}) : 0;
-    return error == 0 && is_outdated ? gs_update_note(&core->later, OLD_DELETIONS_NOTE, &(struct gs_buffer){0}) : error;
+    if (is_outdated) {
+        gs_update_note(&core->later, GS_NOTE_EXPIRING, &(struct gs_buffer){0});
+        gs_update_note(&core->later, OLD_DELETIONS_NOTE, &(struct gs_buffer){0});
+    }
 }
 
-/* Reads the deletions that a release up to 0.8 has noted for a merge. Each has a key, its number of ends, two events,
- * the ends unless there are more than eight, and perhaps a timestamp. An event is an origin and a seq. */
+/* This code exists only for old data: it reads the deletions that releases up to 0.8 have noted for a merge, and
+ * runs at a start that finds their note. Each has a key, its number of ends, two events, the ends unless there are
+ * more than eight, and perhaps a timestamp. An event is an origin and a seq. */
 static int read_old_deletions(struct gs_slice bytes, struct gs_buffer *list) {
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
@@ -112,7 +115,7 @@ int gs_expiry_list_recover(struct gs_core *core, const char *name, struct gs_sli
     if (list->length > known) {
         qsort(list->bytes, list->length / ENTRY_BYTES, ENTRY_BYTES, compare);
     }
-    return error != 0 ? error : list->failed;
+    return error;
 }
 
 uint64_t gs_expiry_list_find(const struct gs_core *core, const struct gs_cell *cell, bool remains) {
@@ -149,12 +152,12 @@ bool gs_expiry_list_is_deleted(const struct gs_core *core, const struct gs_cell 
     return find_entry(&core->expiries->list, cell, DELETED) != NULL;
 }
 
-int gs_expiry_list_keep(struct gs_core *core, struct gs_update *update) {
+void gs_expiry_list_keep(struct gs_core *core, struct gs_update *update) {
     struct gs_buffer copy = {0};
     if (!core->expiries->is_list_unsaved || !gs_merge_is_pending(core)) {
-        return 0;
+        return;
     }
     core->expiries->is_list_unsaved = false;
     gs_buffer_append(&copy, core->expiries->list.bytes, core->expiries->list.length);
-    return gs_update_note(update, GS_NOTE_EXPIRING, &copy);
+    gs_update_note(update, GS_NOTE_EXPIRING, &copy);
 }

@@ -54,24 +54,21 @@ void gs_expiry_unschedule(struct gs_core *core, struct gs_cell *cell) {
     }
 }
 
-static int enqueue(struct gs_core *core, struct gs_cell *cell, bool awaits_acks, uint64_t key) {
+static void enqueue(struct gs_core *core, struct gs_cell *cell, bool awaits_acks, uint64_t key) {
     if (cell->awaits_acks != awaits_acks) {
         gs_expiry_unschedule(core, cell);
         cell->awaits_acks = awaits_acks;
     }
     struct gs_expiry_heap *heap = heap_of(core, cell);
     if (cell->expiry == 0) {
-        if (gs_array_reserve((void **)&heap->items, &heap->capacity, heap->count, sizeof *heap->items) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_reserve((void **)&heap->items, &heap->capacity, heap->count, sizeof *heap->items);
         cell->expiry = ++heap->count;
     }
     heap_replace(heap, heap->count, cell->expiry - 1, (struct gs_due){.ms = key, .cell = cell});
-    return 0;
 }
 
-int gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
-    return enqueue(core, cell, false, at_ms);
+void gs_expiry_put(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+    enqueue(core, cell, false, at_ms);
 }
 
 static int add_events(struct gs_vector *vector, const struct gs_cell *cell) {
@@ -91,25 +88,27 @@ int gs_expiry_await_acks(struct gs_core *core, struct gs_cell *cell, const struc
     struct gs_expiry_acks *acks = &core->expiries->acks;
     if (gs_vector_seq(&acks->foreign, &expiry->set.origin) > 0 &&
         gs_home_step_of(core, gs_cell_type(cell)) != GS_HOME_OWNED) {
-        return enqueue(core, cell, true, UINT64_MAX);
+        enqueue(core, cell, true, UINT64_MAX);
+        return 0;
     }
     const int error = add_events(&acks->next, cell);
-    return error != 0 ? error : enqueue(core, cell, true, acks->ended + 2);
+    if (error == 0) {
+        enqueue(core, cell, true, acks->ended + 2);
+    }
+    return error;
 }
 
-int gs_expiry_release(struct gs_core *core, uint32_t limit) {
+void gs_expiry_release(struct gs_core *core, uint32_t limit) {
     struct gs_expiry_acks *acks = &core->expiries->acks;
-    int error = 0;
-    while (error == 0 && acks->waiting.count > 0 && acks->waiting.items[0].ms <= acks->ended) {
+    while (acks->waiting.count > 0 && acks->waiting.items[0].ms <= acks->ended) {
         const struct gs_due first = acks->waiting.items[0];
         if (limit-- == 0) {
             acks->refresh_mono_ms = core->mono_ms;
             break;
         }
         /* A state in memory precedes a backlog, which would otherwise checkpoint, evict and load it once more. */
-        error = gs_expiry_put(core, first.cell, first.cell->aggregate != NULL ? 1 : gs_removal_time_ms(core));
+        gs_expiry_put(core, first.cell, first.cell->aggregate != NULL ? 1 : gs_removal_time_ms(core));
     }
-    return error;
 }
 
 uint32_t gs_expiry_waiting_count(const struct gs_core *core) {
@@ -161,9 +160,9 @@ static void note_hidden(struct gs_core *core, const struct gs_cell *cell, uint64
     }
 }
 
-static int schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
+static void schedule(struct gs_core *core, struct gs_cell *cell, uint64_t at_ms) {
     note_hidden(core, cell, at_ms);
-    return gs_expiry_put(core, cell, at_ms);
+    gs_expiry_put(core, cell, at_ms);
 }
 
 int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
@@ -184,19 +183,19 @@ int gs_expiry_follow(struct gs_core *core, struct gs_cell *cell) {
         mark(core, cell, at_ms != 0 ? passed : gs_aggregate_has_only_rights(cell->aggregate));
     }
     if (at_ms != 0) {
-        return schedule(core, cell, at_ms);
+        schedule(core, cell, at_ms);
+        return 0;
     }
     gs_expiry_unschedule(core, cell);
     return 0;
 }
 
 /* A list that lacks the aggregate is answered once the event that set the time is stored. */
-static int relist(struct gs_core *core, struct gs_cell *cell) {
-    int error = gs_cell_relist(core, cell);
+static void relist(struct gs_core *core, struct gs_cell *cell) {
+    gs_cell_relist(core, cell);
     gs_indexes_touch(core, cell->last_group);
     core->cells.unlisted_group =
         cell->last_group > core->cells.unlisted_group ? cell->last_group : core->cells.unlisted_group;
-    return error;
 }
 
 int gs_expiry_review(struct gs_core *core, struct gs_cell *cell) {
@@ -211,29 +210,32 @@ int gs_expiry_review(struct gs_core *core, struct gs_cell *cell) {
         return 0;
     }
     int error = gs_expiry_follow(core, cell);
-    return error != 0 || cell->expired ? error : relist(core, cell);
+    if (error == 0 && !cell->expired) {
+        relist(core, cell);
+    }
+    return error;
 }
 
-int gs_expiry_check(struct gs_core *core, struct gs_cell *cell) {
+void gs_expiry_check(struct gs_core *core, struct gs_cell *cell) {
     if (cell == NULL || cell->expiry == 0 || cell->expired) {
-        return 0;
+        return;
     }
     uint64_t at_ms = core->expiries->upcoming.items[cell->expiry - 1].ms;
     if (!gs_expiry_has_passed(core, at_ms)) {
-        return 0;
+        return;
     }
     mark(core, cell, true);
-    int error = schedule(core, cell, at_ms);
-    return error != 0 ? error : relist(core, cell);
+    schedule(core, cell, at_ms);
+    relist(core, cell);
 }
 
-int gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell) {
+void gs_expiry_hide_rights(struct gs_core *core, struct gs_cell *cell) {
     if (cell->expired || cell->expiry != 0 ||
         (cell->aggregate != NULL && !gs_aggregate_has_only_rights(cell->aggregate))) {
-        return 0;
+        return;
     }
     mark(core, cell, true);
-    return relist(core, cell);
+    relist(core, cell);
 }
 
 /* The clock was set back, or is found to be wrong. An aggregate that is not in memory is reviewed when it is loaded. */
@@ -241,15 +243,16 @@ static int review_all(struct gs_core *core) {
     const struct gs_expiry_heap *overdue = &core->expiries->overdue;
     uint32_t count = overdue->count;
     struct gs_due *items = malloc(count * sizeof *items); /* a review reorders the heap */
-    if (items == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(items, overdue->items, count * sizeof *items);
     core->expiries->hidden_until_ms = 0;
     int error = 0;
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_cell *cell = items[i].cell;
-        error = cell->aggregate != NULL ? gs_expiry_review(core, cell) : gs_cold_ask(core, cell);
+        if (cell->aggregate != NULL) {
+            error = gs_expiry_review(core, cell);
+        } else {
+            gs_cold_ask(core, cell);
+        }
     }
     free(items);
     return error;
@@ -266,7 +269,7 @@ int gs_expiry_advance(struct gs_core *core, uint32_t limit) {
                      !gs_expiry_has_passed(core, expiries->hidden_until_ms);
     int error = went_back ? review_all(core) : 0;
     for (uint32_t i = 0; i < limit && error == 0 && is_first_due(core); i++) {
-        error = gs_expiry_check(core, expiries->upcoming.items[0].cell);
+        gs_expiry_check(core, expiries->upcoming.items[0].cell);
     }
     return error;
 }

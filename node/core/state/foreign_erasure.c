@@ -27,47 +27,40 @@ bool gs_foreign_erasure_has(const struct gs_core *core, struct gs_slice type, st
 static struct gs_foreign_erasure *add(struct gs_core *core, struct gs_slice name, const struct gs_cell *record) {
     struct gs_foreign_erasures *all = &core->erasures->foreign;
     struct gs_foreign_erasure *erasure = calloc(1, sizeof *erasure + name.length);
-    if (erasure == NULL) {
-        return NULL;
-    }
     if (all->by_name.count == 0) {
         memcpy(all->by_name.secret, core->cells.table.secret, sizeof all->by_name.secret);
     }
     erasure->entry.key = gs_slice_make(memcpy(erasure->name, name.bytes, name.length), name.length);
-    if (gs_table_insert(&all->by_name, &erasure->entry) != 0) {
-        free(erasure);
-        return NULL;
-    }
+    gs_table_insert(&all->by_name, &erasure->entry);
     erasure->record = record;
     erasure->next_unreported = all->unreported;
     all->unreported = erasure;
     return erasure;
 }
 
-static int enqueue(struct gs_core *core, struct gs_slice name, const struct gs_cell *record) {
+static void enqueue(struct gs_core *core, struct gs_slice name, const struct gs_cell *record) {
     struct gs_foreign_erasures *all = &core->erasures->foreign;
     struct gs_foreign_erasure *erasure = (struct gs_foreign_erasure *)gs_table_find(&all->by_name, name);
     erasure = erasure != NULL ? erasure : add(core, name, record);
-    if (erasure != NULL && !erasure->is_queued) {
+    if (!erasure->is_queued) {
         erasure->is_queued = true;
         erasure->next = all->waiting;
         all->waiting = erasure;
     }
-    return erasure != NULL ? 0 : GS_ENOMEM;
 }
 
-int gs_foreign_erasure_follow(struct gs_core *core, const struct gs_cell *record, bool *ret_is_foreign) {
+void gs_foreign_erasure_follow(struct gs_core *core, const struct gs_cell *record, bool *ret_is_foreign) {
     struct gs_buffer state = {0};
     struct gs_erasure_record erasure;
     uint8_t key[GS_CELL_KEY_MAX];
-    int error = gs_aggregate_write_value(record->aggregate, &state);
-    const bool is_foreign = error == 0 &&
-                            gs_erasure_read_state(gs_slice_make(state.bytes, state.length), &erasure) == 0 &&
+    gs_aggregate_write_value(record->aggregate, &state);
+    const bool is_foreign = gs_erasure_read_state(gs_slice_make(state.bytes, state.length), &erasure) == 0 &&
                             gs_core_is_foreign(core, erasure.type, erasure.id);
-    error = is_foreign ? enqueue(core, gs_cell_key(erasure.type, erasure.id, key), record) : error;
+    if (is_foreign) {
+        enqueue(core, gs_cell_key(erasure.type, erasure.id, key), record);
+    }
     gs_buffer_close(&state);
-    *ret_is_foreign = error == 0 ? is_foreign : *ret_is_foreign;
-    return error;
+    *ret_is_foreign = is_foreign;
 }
 
 void gs_foreign_erasures_note_checkpoint(struct gs_core *core) {

@@ -23,8 +23,8 @@ struct gs_foreign_erasures {
 
 bool gs_foreign_erasure_has(const struct gs_core *core, struct gs_slice type, struct gs_slice id);
 /* Call when a gs.erasure record was restored or changed. Sets `*ret_is_foreign` to whether it is about a foreign
- * aggregate. Returns 0 or GS_ENOMEM. */
-int gs_foreign_erasure_follow(struct gs_core *core, const struct gs_cell *record, bool *ret_is_foreign);
+ * aggregate. */
+void gs_foreign_erasure_follow(struct gs_core *core, const struct gs_cell *record, bool *ret_is_foreign);
 /* Call at the start and after each checkpoint. Take all removable names before the next checkpoint begins. */
 void gs_foreign_erasures_note_checkpoint(struct gs_core *core);
 /* Each function dequeues a name, "type/id", which lives as long as the core. It returns false if there is none. */

@@ -28,8 +28,8 @@ bool gs_record_is_foreign(const struct gs_core *core, const struct gs_cell *cell
     }
     GS_LOCAL_MEMORY(local, 4096);
     struct gs_buffer state = {.memory = &local.memory};
-    const bool is_foreign = gs_aggregate_write_value(cell->aggregate, &state) == 0 &&
-                            has_foreign_subject(core, gs_cell_type(cell), gs_slice_make(state.bytes, state.length));
+    gs_aggregate_write_value(cell->aggregate, &state);
+    const bool is_foreign = has_foreign_subject(core, gs_cell_type(cell), gs_slice_make(state.bytes, state.length));
     gs_buffer_close(&state);
     return is_foreign;
 }

@@ -8,7 +8,7 @@
 
 /* True for the types of these records. */
 bool gs_record_has_subject(struct gs_slice type);
-/* True if the cell holds such a record. Its state must be in memory. Returns false when out of memory. */
+/* True if the cell holds such a record. Its state must be in memory. */
 bool gs_record_is_foreign(const struct gs_core *core, const struct gs_cell *cell);
 
 /* True if the aggregate exists for clients. Its state must be in memory, unless it has expired. */

@@ -73,9 +73,7 @@ bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *
             is_complete = false;
         }
         if (entry != NULL && recalled == NULL) {
-            if ((recalled = gs_arena_alloc(&command->arena, request->count * sizeof *recalled)) == NULL) {
-                return false;
-            }
+            recalled = gs_arena_alloc(&command->arena, request->count * sizeof *recalled);
             for (uint32_t j = 0; j < request->count; j++) {
                 recalled[j] = request->recalled != NULL ? request->recalled[j] : NULL;
             }
@@ -133,8 +131,8 @@ int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotenc
     return *ret_entry != NULL ? 0 : error;
 }
 
-int gs_idempotency_note_restored(struct gs_core *core) {
-    return gs_vector_copy(&core->idempotency->left, &core->origins.applied);
+void gs_idempotency_note_restored(struct gs_core *core) {
+    gs_vector_copy(&core->idempotency->left, &core->origins.applied);
 }
 
 /* Such an entry has one version, and no aggregate comes to so great a one: UINT64_MAX plus the (negative) code. For a
@@ -251,7 +249,7 @@ static void make_room(struct gs_core *core) {
         const struct gs_idempotency_entry *oldest = core->idempotency->oldest;
         if (oldest->number <= core->idempotency->leaving.released || core->idempotency->table.count > most) {
             if (gs_vector_seq(&core->idempotency->left, &oldest->origin) < oldest->seq) {
-                /* Without memory, a conflict may go unreported. */
+                /* If the vector is full, a conflict may go unreported. */
                 (void)gs_vector_set(&core->idempotency->left,
                                     &(struct gs_head){.origin = oldest->origin, .seq = oldest->seq});
             }
@@ -262,7 +260,7 @@ static void make_room(struct gs_core *core) {
     }
 }
 
-int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
+void gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
     struct gs_leaving_requests *leaving = &core->idempotency->leaving;
     if (core->mode.recovering || core->mono_ms >= leaving->elsewhere_mono_ms + SURE_MS ||
         core->idempotency->table.count > most_without_spare(core)) {
@@ -274,14 +272,13 @@ int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update) {
         leaving->released_mono_ms = leaving->elsewhere_mono_ms = core->mono_ms;
     }
     if (leaving->under_way || leaving->count == 0 || leaving->count < core->config.idempotency_run) {
-        return 0;
+        return;
     }
     update->requests = leaving->entries;
     leaving->entries = (struct gs_buffer){0};
     leaving->count = 0;
     leaving->handed_out = leaving->last;
     leaving->under_way = true;
-    return update->requests.failed;
 }
 
 void gs_idempotency_handed_out(struct gs_core *core, int error) {
@@ -298,32 +295,26 @@ void gs_idempotency_handed_out(struct gs_core *core, int error) {
     leaving->last = leaving->elsewhere;
 }
 
-/* Remembers a copy of the entry. 0 or GS_ENOMEM. */
-static int remember(struct gs_core *core, const struct gs_idempotency_entry *wanted, const uint64_t *versions) {
+/* Remembers a copy of the entry. */
+static void remember(struct gs_core *core, const struct gs_idempotency_entry *wanted, const uint64_t *versions) {
     size_t size = wanted->version_count * sizeof *versions;
     struct gs_slice name = gs_slice_make(wanted->name, sizeof wanted->name);
     struct gs_idempotency_entry *old = (struct gs_idempotency_entry *)gs_table_find(&core->idempotency->table, name);
     /* It may be of long ago: recovery passes all there ever were. */
     if (gs_clocks_have_passed(core, gs_hlc_ms(wanted->clock) + core->config.idempotency_ms) ||
         (old != NULL && old->seq == wanted->seq && gs_origin_equal(&old->origin, &wanted->origin))) {
-        return 0;
+        return;
     }
     if (old != NULL) { /* It is superseded (rules/duplicates.h), but the journal numbers entries consecutively. */
         gs_table_remove(&core->idempotency->table, &old->entry);
         old->entry.key = gs_slice_make(&old->number, sizeof old->number);
-        (void)gs_table_insert(&core->idempotency->table, &old->entry);
+        gs_table_insert(&core->idempotency->table, &old->entry);
     }
     struct gs_idempotency_entry *entry = calloc(1, sizeof *entry + size);
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     *entry = *wanted;
     memcpy(entry->versions, versions, size);
     entry->entry.key = gs_slice_make(entry->name, sizeof entry->name);
-    if (gs_table_insert(&core->idempotency->table, &entry->entry) != 0) {
-        free(entry);
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&core->idempotency->table, &entry->entry);
     if (core->idempotency->newest != NULL) {
         core->idempotency->newest->newer = entry;
     } else {
@@ -333,11 +324,10 @@ static int remember(struct gs_core *core, const struct gs_idempotency_entry *wan
     entry->number = ++core->idempotency->number;
     core->idempotency->unkept = core->idempotency->unkept != NULL ? core->idempotency->unkept : entry;
     make_room(core);
-    return 0;
 }
 
-int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const gs_origin *origin,
-                       const uint64_t *versions) {
+void gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const gs_origin *origin,
+                        const uint64_t *versions) {
     struct gs_idempotency_entry entry = {
         .origin = *origin, .seq = event->seq, .clock = event->clock, .version_count = event->change_count};
     uint64_t answer = 0;
@@ -350,7 +340,7 @@ int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const
         }
     }
     gs_idempotency_name(&event->idempotency, entry.name);
-    return remember(core, &entry, names_answer(event, &answer) ? &answer : packed);
+    remember(core, &entry, names_answer(event, &answer) ? &answer : packed);
 }
 
 int gs_idempotency_tick(struct gs_core *core, struct gs_update *update) {
@@ -381,7 +371,7 @@ int gs_idempotency_revoke(struct gs_slice bytes, uint64_t now_ms, struct gs_buff
     struct gs_batch_head head = {0};
     struct gs_event *events = NULL;
     struct gs_idempotency_entry *entry = gs_arena_alloc(&arena, sizeof *entry + sizeof *entry->versions);
-    int error = entry != NULL ? gs_record_parse(bytes, &record) : GS_ENOMEM;
+    int error = gs_record_parse(bytes, &record);
     error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
@@ -397,7 +387,7 @@ int gs_idempotency_revoke(struct gs_slice bytes, uint64_t now_ms, struct gs_buff
         }
     }
     gs_arena_close(&arena);
-    return error != 0 ? error : out->failed;
+    return error;
 }
 
 /* All but what the core gives it, and its versions beside it. 0 or what is wrong. */
@@ -420,7 +410,10 @@ int gs_idempotency_restore(struct gs_core *core, struct gs_reader *reader) {
     struct gs_idempotency_entry entry = {0};
     uint64_t versions[GS_EVENT_AGGREGATES_MAX];
     int error = read_entry(reader, &entry, versions);
-    return error != 0 ? error : remember(core, &entry, versions);
+    if (error == 0) {
+        remember(core, &entry, versions);
+    }
+    return error;
 }
 
 struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struct gs_arena *arena) {
@@ -431,10 +424,8 @@ struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struc
     }
     size_t size = entry.version_count * sizeof *versions;
     struct gs_idempotency_entry *copy = gs_arena_alloc(arena, sizeof entry + size);
-    if (copy != NULL) {
-        *copy = entry;
-        memcpy(copy->versions, versions, size);
-    }
+    *copy = entry;
+    memcpy(copy->versions, versions, size);
     return copy;
 }
 

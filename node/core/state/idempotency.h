@@ -33,8 +33,8 @@ struct gs_key_files {
     void *context;
     /* Sets `*ret_entry` to the key's newest entry, in the arena, or to NULL. The others follow through `older`, because
      * the log may lack the newest one's event. It may skip the files that were added before `since_mono_ms`. Unless
-     * `may_block`, it also skips what would take long. Returns 0, GS_ENOMEM, or GS_EIO if the key may have an entry
-     * that cannot be read; `*ret_entry` is then NULL unless it is newer than that one. */
+     * `may_block`, it also skips what would take long. Returns 0 or GS_EIO if the key may have an entry that cannot be
+     * read; `*ret_entry` is then NULL unless it is newer than that one. */
     int (*find)(void *context, const struct gs_idempotency *key, uint64_t since_mono_ms, bool may_block,
                 struct gs_arena *arena, const struct gs_idempotency_entry **ret_entry);
     /* Appends about `count` of the newest valid entries to `out`, oldest first. Returns their number. If some
@@ -102,7 +102,7 @@ struct gs_idempotency_entry *gs_idempotency_find(const struct gs_core *core, con
 const struct gs_idempotency_entry *gs_idempotency_known(const struct gs_core *core, const struct gs_command *command,
                                                         uint32_t index);
 /* Looks up the write command's keys in the files that were added since its last lookup, and attaches the entries.
- * `mono_ms` is the current time. Returns false if the files cannot be read, or when out of memory. */
+ * `mono_ms` is the current time. Returns false if the files cannot be read. */
 bool gs_idempotency_recall(const struct gs_key_files *files, struct gs_command *command, uint64_t mono_ms);
 /* Calls gs_idempotency_recall if entries may have left memory since the last lookup. Call it before each attempt.
  * Returns false if an unknown key may be among those that cannot be read. The write must then be rejected. */
@@ -112,14 +112,12 @@ bool gs_idempotency_may_cross(const struct gs_core *core, const struct gs_batch_
 /* Returns the key's stored entry, in the arena, or NULL. It does not wait for the disk, so it may miss the entry. */
 const struct gs_idempotency_entry *gs_idempotency_find_stored(const struct gs_core *core,
                                                               const struct gs_idempotency *key, struct gs_arena *arena);
-/* Looks the key up in memory and on disk, which blocks. `*ret_entry` is NULL if it is unknown. Returns 0, GS_EIO or
- * GS_ENOMEM. */
+/* Looks the key up in memory and on disk, which blocks. `*ret_entry` is NULL if it is unknown. Returns 0 or GS_EIO. */
 int gs_idempotency_search(const struct gs_core *core, const struct gs_idempotency *key, struct gs_arena *arena,
                           const struct gs_idempotency_entry **ret_entry);
-/* Records the key of an applied event. `versions` are those of the changed aggregates, in order. Returns 0 or
- * GS_ENOMEM. */
-int gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const gs_origin *origin,
-                       const uint64_t *versions);
+/* Records the key of an applied event. `versions` are those of the changed aggregates, in order. */
+void gs_idempotency_add(struct gs_core *core, const struct gs_event *event, const gs_origin *origin,
+                        const uint64_t *versions);
 /* Returns the upper limit of entries in memory. */
 uint64_t gs_idempotency_most(const struct gs_core *core);
 /* True if the write must be rejected because it has an idempotency key, and too many older keys still wait in memory to
@@ -127,8 +125,8 @@ uint64_t gs_idempotency_most(const struct gs_core *core);
 bool gs_idempotency_is_full(const struct gs_core *core, const struct gs_command *command);
 int gs_idempotency_tick(struct gs_core *core, struct gs_update *update);
 /* Passes old idempotency entries to the runtime for storage, in `update->requests`. Does nothing until
- * `idempotency_run` entries are collected and the previous ones are stored. Returns 0 or GS_ENOMEM. */
-int gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update);
+ * `idempotency_run` entries are collected and the previous ones are stored. */
+void gs_idempotency_hand_out(struct gs_core *core, struct gs_update *update);
 /* Call when the runtime has tried to store the entries from gs_idempotency_hand_out. After an error, they are collected
  * and passed to it again. */
 void gs_idempotency_handed_out(struct gs_core *core, int error);
@@ -136,12 +134,11 @@ void gs_idempotency_handed_out(struct gs_core *core, int error);
 /* Appends the entry's canonical binary encoding to `out`. */
 void gs_idempotency_write(const struct gs_idempotency_entry *entry, struct gs_buffer *out);
 /* Appends to `out` the entries that revoke the keys of a record's events. Once they are stored, the record may be
- * removed from the log even if another history reuses its sequence numbers. Returns 0, GS_ENOMEM or a decoding
- * error. */
+ * removed from the log even if another history reuses its sequence numbers. Returns 0 or a decoding error. */
 int gs_idempotency_revoke(struct gs_slice bytes, uint64_t now_ms, struct gs_buffer *out);
-/* Decodes an entry and adds it to the core. Returns 0, GS_ENOMEM, or a decoding error. */
+/* Decodes an entry and adds it to the core. Returns 0 or a decoding error. */
 int gs_idempotency_restore(struct gs_core *core, struct gs_reader *reader);
-/* Decodes an entry into the arena. Returns NULL if it is malformed (see `reader->error`), or when out of memory. */
+/* Decodes an entry into the arena. Returns NULL if it is malformed (see `reader->error`). */
 struct gs_idempotency_entry *gs_idempotency_read(struct gs_reader *reader, struct gs_arena *arena);
 /* Computes the table key of an entry. */
 void gs_idempotency_name(const struct gs_idempotency *key, uint8_t ret_name[20]);
@@ -155,13 +152,13 @@ void gs_idempotency_write_journal(const struct gs_core *core, uint64_t after, ui
 /* Appends the cursor's next entries until `out` has at least `bytes`. */
 void gs_idempotency_write_next(const struct gs_core *core, struct gs_idempotency_cursor *cursor, size_t bytes,
                                struct gs_buffer *out);
-/* Decodes an idempotency entry from a checkpoint, and adds it to the core with the serial number `number`. Returns 0,
- * GS_ENOMEM, or a decoding error. */
+/* Decodes an idempotency entry from a checkpoint, and adds it to the core with the serial number `number`. Returns 0 or
+ * a decoding error. */
 int gs_idempotency_restore_numbered(struct gs_core *core, uint64_t number, struct gs_reader *reader);
 /* Makes `number` + 1 the serial number of the next entry. */
 void gs_idempotency_continue_after(struct gs_core *core, uint64_t number);
-/* Call when a checkpoint's version vector is restored: the keys of its events may have left memory. 0 or GS_ENOMEM. */
-int gs_idempotency_note_restored(struct gs_core *core);
+/* Call when a checkpoint's version vector is restored: the keys of its events may have left memory. */
+void gs_idempotency_note_restored(struct gs_core *core);
 /* Records that a checkpoint contains all entries. */
 void gs_idempotency_note_checkpoint(struct gs_core *core);
 /* Call after a checkpoint has failed. The next checkpoint then includes all idempotency entries with numbers above

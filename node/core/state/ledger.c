@@ -152,7 +152,6 @@ static void write_clock(const struct meeting *meeting, const struct gs_conflict 
     if (known) {
         gs_write_array(out, count);
         gs_buffer_append(out, list.bytes, list.length);
-        out->failed = out->failed != 0 ? out->failed : list.failed;
     } else {
         gs_write_nil(out);
     }
@@ -193,12 +192,9 @@ static void write_entry(const struct meeting *meeting, struct gs_slice path, con
     }
 }
 
-int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t type_length, size_t id_length,
-                      struct gs_slice bytes) {
+void gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t type_length, size_t id_length,
+                       struct gs_slice bytes) {
     struct gs_ledger_entry *entry = malloc(sizeof *entry + bytes.length);
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     *entry = (struct gs_ledger_entry){
         .number = ++ledger->recorded, .fingerprint = fingerprint, .older = ledger->newest, .length = bytes.length};
     memcpy(entry->bytes, bytes.bytes, bytes.length);
@@ -211,17 +207,13 @@ int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t typ
     while (ledger->count > GS_LEDGER_ENTRIES_MAX || (ledger->bytes > GS_LEDGER_BYTES_MAX && ledger->count > 1)) {
         drop_oldest(ledger);
     }
-    return 0;
 }
 
-static int add(const struct meeting *meeting, uint64_t fingerprint, const struct gs_buffer *bytes) {
+static void add(const struct meeting *meeting, uint64_t fingerprint, const struct gs_buffer *bytes) {
     struct gs_ledger *ledger = meeting->core->ledger;
-    int error = gs_ledger_restore(ledger, fingerprint, gs_cell_type(meeting->cell).length,
-                                  gs_cell_id(meeting->cell).length, gs_slice_make(bytes->bytes, bytes->length));
-    if (error == 0) {
-        ledger->newest->group = meeting->core->mode.recovering ? 0 : meeting->core->log.open.number;
-    }
-    return error;
+    gs_ledger_restore(ledger, fingerprint, gs_cell_type(meeting->cell).length, gs_cell_id(meeting->cell).length,
+                      gs_slice_make(bytes->bytes, bytes->length));
+    ledger->newest->group = meeting->core->mode.recovering ? 0 : meeting->core->log.open.number;
 }
 
 static int record(void *context, const struct gs_conflict *conflict) {
@@ -233,14 +225,13 @@ static int record(void *context, const struct gs_conflict *conflict) {
     struct gs_buffer bytes = {0};
     gs_path_write(&conflict->path, &path);
     uint64_t fingerprint = fingerprint_of(meeting, gs_slice_make(path.bytes, path.length), conflict);
-    int error = path.failed;
-    if (error == 0 && !is_recorded(meeting->core->ledger, fingerprint)) {
+    if (!is_recorded(meeting->core->ledger, fingerprint)) {
         write_entry(meeting, gs_slice_make(path.bytes, path.length), conflict, &bytes);
-        error = bytes.failed != 0 ? bytes.failed : add(meeting, fingerprint, &bytes);
+        add(meeting, fingerprint, &bytes);
     }
     gs_buffer_close(&path);
     gs_buffer_close(&bytes);
-    return error;
+    return 0;
 }
 
 /* The entry stays in the list, because the journal's entries are numbered consecutively. */
@@ -264,12 +255,12 @@ void gs_ledger_erase(struct gs_core *core) {
     }
 }
 
-int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone) {
+void gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone) {
     struct meeting meeting = {.core = core, .cell = cell, .delta = delta};
     if (!alone && gs_aggregate_context(cell->aggregate)->count < 2) {
-        return 0; /* only one origin has ever written here */
+        return; /* only one origin has ever written here */
     }
-    return gs_aggregate_visit_met(cell->aggregate, delta, record, &meeting);
+    gs_aggregate_visit_met(cell->aggregate, delta, record, &meeting);
 }
 
 /* An event as a value: its id, as the API shows it. */
@@ -286,8 +277,8 @@ static struct gs_conflict_value as_value(const gs_origin *origin, uint64_t seq, 
                                       .value = gs_slice_make(out->bytes, out->length)};
 }
 
-int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
-                        const struct gs_idempotency_entry *first, bool same) {
+void gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
+                         const struct gs_idempotency_entry *first, bool same) {
     bool later = event->clock > first->clock ||
                  (event->clock == first->clock && memcmp(origin->bytes, first->origin.bytes, GS_ORIGIN_SIZE) > 0);
     struct gs_buffer ids[2] = {{0}, {0}};
@@ -298,17 +289,17 @@ int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const str
                                          .rule = same ? "crossed_requests" : "crossed_keys",
                                          .count = 2,
                                          .values = values};
-    int error = ids[0].failed != 0 ? ids[0].failed : ids[1].failed;
-    for (uint32_t i = 0; error == 0 && i < event->change_count; i++) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
         const struct gs_event_change *change = &event->changes[i];
         struct meeting meeting = {.core = core,
                                   .cell = gs_cell_find(core, change->aggregate_type, change->aggregate_id),
                                   .delta = &change->delta};
-        error = meeting.cell != NULL ? record(&meeting, &conflict) : 0;
+        if (meeting.cell != NULL) {
+            record(&meeting, &conflict);
+        }
     }
     gs_buffer_close(&ids[0]);
     gs_buffer_close(&ids[1]);
-    return error;
 }
 
 void gs_ledger_write_journal(const struct gs_core *core, uint64_t after, struct gs_keep_entries *journal) {
@@ -341,10 +332,10 @@ int gs_ledger_read_entry(struct gs_core *core, struct gs_reader *reader, uint64_
         return reader->error != 0 ? reader->error : GS_ECORRUPT;
     }
     core->ledger->recorded = number - 1;
-    int error = gs_ledger_restore(core->ledger, fingerprint, type_length, id_length, bytes);
+    gs_ledger_restore(core->ledger, fingerprint, type_length, id_length, bytes);
     struct gs_ledger_entry *entry = core->ledger->newest;
-    if (error == 0 && gs_core_is_foreign(core, entry->type, entry->id)) {
+    if (gs_core_is_foreign(core, entry->type, entry->id)) {
         empty_entry(core->ledger, entry);
     }
-    return error;
+    return 0;
 }

@@ -1,4 +1,4 @@
-/* The conflict ledger: this region's record of concurrent writes and their resolution (G7 of docs/consistency.md).
+/* The conflict ledger: this region's record of concurrent writes and their resolution (G7 of consistency.md).
  *
  * When an event is applied whose value ends up beside another one in a field, the meeting is recorded: all values, the
  * vector clock that each of their writers had of the aggregate, the rule, and the window of concurrency (from the first
@@ -54,28 +54,28 @@ struct gs_ledger_entry {
 struct gs_ledger;
 
 /* An event was just applied to `cell`: records what it met there. `alone`: its writer had not seen all that its own
- * origin had written, so one origin may have written both sides. 0 or GS_ENOMEM. */
-int gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone);
-/* An event was just applied whose request is known already, from another region: the two crossed (G9).
- * `same` is false if only the keys are. Records it for each aggregate that the event has changed. 0 or GS_ENOMEM. */
-int gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
-                        const struct gs_idempotency_entry *first, bool same);
+ * origin had written, so one origin may have written both sides. */
+void gs_ledger_meet(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta, bool alone);
+/* An event was just applied whose request is known already, from another region: the two crossed (G9). `same` is false
+ * if only the keys are. Records it for each aggregate that the event has changed. */
+void gs_ledger_duplicate(struct gs_core *core, const gs_origin *origin, const struct gs_event *event,
+                         const struct gs_idempotency_entry *first, bool same);
 /* Removes the paths and values from the entries of erased aggregates. The entries stay, because the journal numbers
  * them consecutively, and readers skip them. */
 void gs_ledger_erase(struct gs_core *core);
 /* GS_COMMAND_CONFLICTS. */
-int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Copies the names that rendering needs into a page, and one entry into an item. */
 void gs_ledger_report_names(struct gs_report *report, struct gs_conflicts_result *page);
 struct gs_conflict_item gs_ledger_report_entry(struct gs_report *report, const struct gs_ledger_entry *entry);
-/* Puts back an entry that was kept: it is stored, and numbered after the last. 0 or GS_ENOMEM. */
-int gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t type_length, size_t id_length,
-                      struct gs_slice bytes);
+/* Puts back an entry that was kept: it is stored, and numbered after the last. */
+void gs_ledger_restore(struct gs_ledger *ledger, uint64_t fingerprint, size_t type_length, size_t id_length,
+                       struct gs_slice bytes);
 void gs_ledger_close(struct gs_ledger *ledger);
 
 /* Encodes the entries whose number is above `after`, for a checkpoint. */
 void gs_ledger_write_journal(const struct gs_core *core, uint64_t after, struct gs_keep_entries *journal);
-/* Restores the entry of a checkpoint with this number. Returns 0, GS_ENOMEM or a decoding error. */
+/* Restores the entry of a checkpoint with this number. Returns 0 or a decoding error. */
 int gs_ledger_read_entry(struct gs_core *core, struct gs_reader *reader, uint64_t number);
 /* Sets the statistics of conflicts. */
 void gs_ledger_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);

@@ -73,19 +73,17 @@ struct gs_conflict_item gs_ledger_report_entry(struct gs_report *report, const s
     };
     item.writer_count = read_writers(entry, NULL, 0, &item.detected);
     item.writers = gs_report_array(report, item.writer_count, sizeof *item.writers);
-    if (report->error == 0) {
-        struct gs_reader reader;
-        (void)read_writers(entry, item.writers, item.writer_count, &item.detected);
-        gs_reader_init(&reader, item.record.bytes, item.record.length);
-        gs_read_array_exact(&reader, 5);
-        (void)gs_skip_value(&reader); /* path and type */
-        (void)gs_skip_value(&reader);
-        item.rule = gs_read_str(&reader, SIZE_MAX);
-    }
+    struct gs_reader reader;
+    (void)read_writers(entry, item.writers, item.writer_count, &item.detected);
+    gs_reader_init(&reader, item.record.bytes, item.record.length);
+    gs_read_array_exact(&reader, 5);
+    (void)gs_skip_value(&reader); /* path and type */
+    (void)gs_skip_value(&reader);
+    item.rule = gs_read_str(&reader, SIZE_MAX);
     return item;
 }
 
-int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_ledger_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_CONFLICTS);
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_conflicts_result *page = &command->result.conflicts;
@@ -94,8 +92,7 @@ int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct g
     uint64_t group = 0;
     *page = (struct gs_conflicts_result){.items = gs_report_array(&report, limit, sizeof *page->items),
                                          .recorded = core->ledger->recorded};
-    for (const struct gs_ledger_entry *entry = core->ledger->newest; entry != NULL && report.error == 0;
-         entry = entry->older) {
+    for (const struct gs_ledger_entry *entry = core->ledger->newest; entry != NULL; entry = entry->older) {
         if (!is_wanted(entry, command) || gs_erasure_has(core, entry->type, entry->id) ||
             gs_core_is_foreign(core, entry->type, entry->id)) {
             continue;
@@ -110,6 +107,5 @@ int gs_ledger_command(struct gs_core *core, struct gs_command *command, struct g
     if (page->count > 0) {
         gs_ledger_report_names(&report, page);
     }
-    command->error = report.error;
-    return gs_group_answer(core, command, command->error == 0 ? group : 0, update);
+    gs_group_answer(core, command, group, update);
 }

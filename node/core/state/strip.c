@@ -26,8 +26,8 @@ static const struct gs_removal *find(void *context, const struct gs_event_change
     return &finding->last;
 }
 
-int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out,
-                           bool *ret_changed) {
+void gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out,
+                            bool *ret_changed) {
     struct finding finding = {.core = core, .is_erased = gs_erasure_has};
     struct gs_arena arena = {0};
     struct gs_record parsed;
@@ -37,7 +37,7 @@ int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, s
     *ret_changed = false;
     int error = gs_record_parse(record, &parsed);
     if (error == 0 && parsed.detached.length <= 1) {
-        return 0; /* an empty list */
+        return; /* an empty list */
     }
     error = error != 0 ? error : gs_batch_read_head(parsed.batch.bytes, parsed.batch.length, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
@@ -47,8 +47,9 @@ int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, s
     }
     gs_arena_close(&arena);
     const struct gs_strip strip = {.find = find, .context = &finding, .events = is_erased};
-    error = error != 0 ? error : gs_record_strip(record, &strip, out, ret_changed);
-    return error == GS_ENOMEM ? error : 0;
+    if (error == 0) {
+        (void)gs_record_strip(record, &strip, out, ret_changed);
+    }
 }
 
 static bool has_erased_foreign(const struct gs_core *core, const struct gs_event *events, uint32_t count) {
@@ -73,8 +74,7 @@ int gs_strip_foreign(const struct gs_core *core, const struct gs_event *events, 
     int error = gs_record_strip(*record, &(struct gs_strip){.find = find, .context = &finding}, &out, &changed);
     if (error == 0 && changed) {
         const void *copy = gs_arena_copy(arena, out.bytes, out.length);
-        *record = copy != NULL ? gs_slice_make(copy, out.length) : *record;
-        error = copy != NULL ? 0 : GS_ENOMEM;
+        *record = gs_slice_make(copy, out.length);
     }
     gs_buffer_close(&out);
     return error;

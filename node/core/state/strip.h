@@ -11,9 +11,9 @@ struct gs_core;
 struct gs_event;
 
 /* If the log record contains values of erased aggregates, or data of erased subjects, appends a copy without them to
- * `out`, and sets `*ret_changed`. A record that cannot be decoded counts as unchanged. Returns 0 or GS_ENOMEM. */
-int gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out,
-                           bool *ret_changed);
+ * `out`, and sets `*ret_changed`. A record that cannot be decoded counts as unchanged. */
+void gs_strip_with_subjects(const struct gs_core *core, struct gs_slice record, struct gs_buffer *out,
+                            bool *ret_changed);
 /* If a received record, whose decoded events are `events`, has values of erased foreign aggregates, replaces `*record`
  * with a copy in `arena` that lacks them. Returns 0 or an error of gs_record_strip. */
 int gs_strip_foreign(const struct gs_core *core, const struct gs_event *events, uint32_t count, struct gs_arena *arena,

@@ -42,8 +42,8 @@ static bool fires_here(struct gs_core *core, const struct gs_cell *cell) {
 }
 
 /* Ends the attempt. */
-static int requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum gs_timer_queue_kind kind,
-                   uint64_t due_ms) {
+static void requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum gs_timer_queue_kind kind,
+                    uint64_t due_ms) {
     struct gs_timer_entry *entry = attempt->entry;
     entry->attempt = NULL;
     attempt->entry = NULL;
@@ -51,8 +51,8 @@ static int requeue(struct gs_core *core, struct gs_timer_attempt *attempt, enum 
     if (entry->due_ms > now_ms) { /* The clock was set back. */
         entry->due_ms = entry->at_ms > now_ms ? entry->at_ms : now_ms;
     }
-    return gs_timer_queue_put(&core->timers->queues[kind],
-                              (struct gs_timer_slot){due_ms, gs_timer_entry_since_ms(entry), &entry->place});
+    gs_timer_queue_put(&core->timers->queues[kind],
+                       (struct gs_timer_slot){due_ms, gs_timer_entry_since_ms(entry), &entry->place});
 }
 
 /* A home that is on loan counts as away, because no region fires its timers. */
@@ -68,7 +68,7 @@ static bool is_home_away(struct gs_core *core, const struct gs_cell *cell) {
 }
 
 /* If a reachable home does not fire the timer soon, its action presumably fails, and must not delay expiries here. */
-static int leave_to_home(struct gs_core *core, struct gs_timer_attempt *attempt) {
+static void leave_to_home(struct gs_core *core, struct gs_timer_attempt *attempt) {
     struct gs_timer_entry *entry = attempt->entry;
     struct gs_timer_ticket *ticket = entry->ticket;
     gs_loan_note_missed(core, gs_cell_type(entry->cell), gs_cell_id(entry->cell));
@@ -77,16 +77,18 @@ static int leave_to_home(struct gs_core *core, struct gs_timer_attempt *attempt)
         const uint64_t late_ms = now_ms > entry->due_ms + PAUSE_MIN_MS ? now_ms - entry->due_ms : PAUSE_MIN_MS;
         const uint64_t again_mono_ms = core->mono_ms + (late_ms < ELSEWHERE_MS ? late_ms : ELSEWHERE_MS);
         ticket->expected_mono_ms = again_mono_ms + GS_TIMER_EXPECTED_MS;
-        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, again_mono_ms);
+        requeue(core, attempt, GS_TIMERS_ELSEWHERE, again_mono_ms);
+        return;
     }
     if (core->mono_ms < ticket->expected_mono_ms) {
-        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, ticket->expected_mono_ms);
+        requeue(core, attempt, GS_TIMERS_ELSEWHERE, ticket->expected_mono_ms);
+        return;
     }
     gs_timer_queue_remove(&ticket->urgent);
-    return requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+    requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
 }
 
-static int fail(struct gs_core *core, struct gs_timer_attempt *attempt, int error, const char *detail) {
+static void fail(struct gs_core *core, struct gs_timer_attempt *attempt, int error, const char *detail) {
     struct gs_timer_entry *entry = attempt->entry;
     if (!attempt->is_outage) {
         gs_timer_ticket_drop(core, entry);
@@ -94,9 +96,6 @@ static int fail(struct gs_core *core, struct gs_timer_attempt *attempt, int erro
     const uint32_t earlier = entry->failure != NULL ? entry->failure->count : 0;
     const size_t size = strlen(detail) + 1;
     struct gs_timer_failure *failure = realloc(entry->failure, sizeof *failure + size);
-    if (failure == NULL) {
-        return GS_ENOMEM;
-    }
     failure->count = earlier + 1;
     failure->error = error;
     failure->awaits_deployment = attempt->awaits_deployment;
@@ -107,15 +106,16 @@ static int fail(struct gs_core *core, struct gs_timer_attempt *attempt, int erro
     for (uint32_t i = 0; i < earlier && pause_ms < PAUSE_MAX_MS; i++) {
         pause_ms = 2 * pause_ms < PAUSE_MAX_MS ? 2 * pause_ms : PAUSE_MAX_MS;
     }
-    return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + pause_ms);
+    requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + pause_ms);
 }
 
-static int load(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_cell *cell) {
+static void load(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_cell *cell) {
     if (attempt->loading == cell && !cell->asked && cell->unreadable) {
-        return fail(core, attempt, GS_ESTORE, "the aggregate cannot be loaded from the store");
+        fail(core, attempt, GS_ESTORE, "the aggregate cannot be loaded from the store");
+        return;
     }
     attempt->loading = cell;
-    return gs_cold_ask(core, cell);
+    gs_cold_ask(core, cell);
 }
 
 /* Returns the attempt that owns the command, or NULL. */
@@ -149,31 +149,29 @@ static void take_waits(struct gs_timers *timers, struct gs_update *update) {
 
 static struct gs_command *add_command(struct gs_timer_attempt *attempt, enum gs_command_kind kind) {
     struct gs_command *command = gs_command_new(kind);
-    if (command != NULL) {
-        command->owner = attempt;
-        command->wait_ms = GS_HOME_WAIT_MS;
-        command->waits_max = GS_WAITS_MAX;
-        attempt->commands[attempt->command_count++] = (struct gs_timer_command){.command = command};
-    }
+    command->owner = attempt;
+    command->wait_ms = GS_HOME_WAIT_MS;
+    command->waits_max = GS_WAITS_MAX;
+    attempt->commands[attempt->command_count++] = (struct gs_timer_command){.command = command};
     return command;
 }
 
 static int call_action(struct gs_core *core, struct gs_timer_attempt *attempt, const struct gs_timer *timer,
                        struct gs_update *update) {
     if (attempt->calls++ == CALLS_MAX) {
-        return fail(core, attempt, GS_ECHECK, "the action writes nothing, and reads different aggregates in every run");
+        fail(core, attempt, GS_ECHECK, "the action writes nothing, and reads different aggregates in every run");
+        return 0;
     }
     attempt->identity = gs_timer_identify(core, attempt->entry->entry.key, timer);
     const char *reason = gs_timer_crashes_reason(core, &attempt->identity);
     if (reason != NULL) {
         gs_problem_set(&attempt->problem, GS_ECHECK, "", "%s", reason);
         gs_actions_count(core, timer->action, GS_ECHECK, &attempt->problem, 0);
-        return fail(core, attempt, GS_ECHECK, reason);
+        fail(core, attempt, GS_ECHECK, reason);
+        return 0;
     }
     struct gs_command *command = add_command(attempt, GS_COMMAND_WRITE);
-    if (command == NULL || gs_timer_call_fill(command, timer) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_timer_call_fill(command, timer);
     attempt->write = &command->request.write.call->write;
     gs_timer_begin_charge(attempt, command);
     gs_write_begin(core, command);
@@ -191,15 +189,13 @@ static int catch_up(struct gs_core *core, struct gs_timer_attempt *attempt, stru
     static const struct gs_slice hidden = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
     static const struct gs_path no_path = {1, &hidden}; /* selects no field, so the state is not rendered */
     if (attempt->reads_started == 0 && core->timers->waiting >= GS_TIMER_WAITING_MAX) {
-        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms);
+        requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms);
+        return 0;
     }
     int error = 0;
     while (error == 0 && attempt->reads_started < attempt->read_count &&
            attempt->command_count < GS_TIMER_COMMANDS_MAX) {
         struct gs_command *command = add_command(attempt, GS_COMMAND_READ);
-        if (command == NULL) {
-            return GS_ENOMEM;
-        }
         command->request.read = (struct gs_read_request){
             .keys = &attempt->reads[attempt->reads_started++], .count = 1, .fields = {&no_path, 1}, .newest = true};
         error = gs_read_command(core, command, update);
@@ -226,9 +222,8 @@ static int skip(struct gs_core *core, struct gs_timer_attempt *attempt, const st
                                    .internal = true,
                                    .change_count = 1,
                                    .changes = &change};
-    int error =
-        record.failed != 0 ? GS_ENOMEM : gs_timer_make_unset(gs_timer_entry_key(attempt->entry), &arena, &removal);
-    error = error != 0 ? error : gs_write_own(core, &write);
+    gs_timer_make_unset(gs_timer_entry_key(attempt->entry), &arena, &removal);
+    int error = gs_write_own(core, &write);
     gs_arena_close(&arena);
     gs_buffer_close(&record);
     if (error == 0) {
@@ -236,14 +231,15 @@ static int skip(struct gs_core *core, struct gs_timer_attempt *attempt, const st
         gs_timer_crashes_reset(core, &attempt->identity);
     }
     if (error == GS_EINVAL) {
-        return fail(core, attempt, error, "the aggregate does not accept the removal of the timer");
+        fail(core, attempt, error, "the aggregate does not accept the removal of the timer");
+        return 0;
     }
     return error == GS_EBUSY ? 0 : error;
 }
 
-static int await_time(struct gs_core *core, struct gs_timer_attempt *attempt) {
+static void await_time(struct gs_core *core, struct gs_timer_attempt *attempt) {
     gs_timer_ticket_drop(core, attempt->entry);
-    return requeue(core, attempt, GS_TIMERS_UPCOMING, attempt->entry->at_ms);
+    requeue(core, attempt, GS_TIMERS_UPCOMING, attempt->entry->at_ms);
 }
 
 /* Continues in the home, with the aggregate in memory. */
@@ -251,7 +247,8 @@ static int fire(struct gs_core *core, struct gs_timer_attempt *attempt, struct g
     struct gs_timer_entry *entry = attempt->entry;
     struct gs_timer timer;
     if (!gs_aggregate_timer(entry->cell->aggregate, gs_timer_entry_key(entry), &timer)) {
-        return gs_timers_follow(core, entry->cell, NULL); /* a faulty peer has removed it in another way */
+        gs_timers_follow(core, entry->cell, NULL); /* a faulty peer has removed it in another way */
+        return 0;
     }
     if (gs_timer_is_erased(core, entry->cell, &timer)) {
         timer.player = (struct gs_slice){0};
@@ -259,14 +256,17 @@ static int fire(struct gs_core *core, struct gs_timer_attempt *attempt, struct g
     }
     entry->may_be_erased = false;
     if (entry->at_ms > gs_removal_time_ms(core)) {
-        return await_time(core, attempt);
+        await_time(core, attempt);
+        return 0;
     }
     if (core->timers->is_off) {
-        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + PAUSE_MAX_MS);
+        requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + PAUSE_MAX_MS);
+        return 0;
     }
     if (entry->cell->expired && !gs_timer_precedes_expiry(entry, entry->cell)) {
         gs_timer_ticket_drop(core, entry);
-        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + EXPIRED_MS);
+        requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + EXPIRED_MS);
+        return 0;
     }
     if (attempt->phase != GS_TIMER_CALL) {
         return attempt->phase == GS_TIMER_SKIP ? skip(core, attempt, &timer, attempt->reason)
@@ -274,11 +274,12 @@ static int fire(struct gs_core *core, struct gs_timer_attempt *attempt, struct g
     }
     if (gs_timer_ticket_is_behind(core, entry)) {
         entry->ticket->is_behind = true;
-        return requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+        requeue(core, attempt, GS_TIMERS_ELSEWHERE, core->mono_ms + ELSEWHERE_MS);
+        return 0;
     }
     if (attempt->calls == 0 && gs_timer_queue_due_ms(&core->timers->queues[GS_TIMERS_UPCOMING]) < entry->at_ms) {
-        return requeue(core, attempt, GS_TIMERS_IMMEDIATE,
-                       core->mono_ms + GS_TIMER_DELAY_MIN_MS); /* it has no ticket yet */
+        requeue(core, attempt, GS_TIMERS_IMMEDIATE, core->mono_ms + GS_TIMER_DELAY_MIN_MS);
+        return 0; /* it has no ticket yet */
     }
     return call_action(core, attempt, &timer, update);
 }
@@ -286,30 +287,41 @@ static int fire(struct gs_core *core, struct gs_timer_attempt *attempt, struct g
 int gs_timer_attempt_advance(struct gs_core *core, struct gs_timer_attempt *attempt, struct gs_update *update) {
     struct gs_cell *cell = attempt->entry->cell;
     if (attempt->phase == GS_TIMER_FAIL) {
-        return fail(core, attempt, attempt->problem.code, attempt->problem.detail);
+        fail(core, attempt, attempt->problem.code, attempt->problem.detail);
+        return 0;
     }
     if (attempt->phase == GS_TIMER_DEFER) {
-        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms);
+        requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms);
+        return 0;
     }
     if (attempt->entry->at_ms > gs_removal_time_ms(core) && !attempt->entry->may_be_erased) { /* the clock went back */
-        return await_time(core, attempt);
+        await_time(core, attempt);
+        return 0;
     }
     const struct gs_home_type *homes = gs_home_type_find(core, gs_cell_type(cell));
     if (homes == NULL || !homes->wanted) {
         attempt->awaits_deployment = true;
-        return fail(core, attempt, GS_EINVAL, "the aggregate's type no longer has \"writes\":\"home\" in its schema");
+        fail(core, attempt, GS_EINVAL, "the aggregate's type no longer has \"writes\":\"home\" in its schema");
+        return 0;
     }
     struct gs_cell *record = gs_home_record(core, gs_cell_type(cell), gs_cell_id(cell));
     if (record != NULL && record->aggregate == NULL) {
-        return load(core, attempt, record);
+        load(core, attempt, record);
+        return 0;
     }
     if (!fires_here(core, cell)) {
-        return leave_to_home(core, attempt);
+        leave_to_home(core, attempt);
+        return 0;
     }
     if (core->timers->is_off && !attempt->entry->may_be_erased) { /* it keeps its ticket, and needs no state */
-        return requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + PAUSE_MAX_MS);
+        requeue(core, attempt, GS_TIMERS_RETRYING, core->mono_ms + PAUSE_MAX_MS);
+        return 0;
     }
-    return cell->aggregate == NULL ? load(core, attempt, cell) : fire(core, attempt, update);
+    if (cell->aggregate != NULL) {
+        return fire(core, attempt, update);
+    }
+    load(core, attempt, cell);
+    return 0;
 }
 
 static void note_failure(struct gs_timer_attempt *attempt, int error, const struct gs_problem *problem) {

@@ -72,12 +72,11 @@ const char *gs_timer_crashes_reason(const struct gs_core *core, const struct gs_
                : NULL;
 }
 
-int gs_timer_crashes_restore(struct gs_core *core, struct gs_slice bytes) {
+void gs_timer_crashes_restore(struct gs_core *core, struct gs_slice bytes) {
     struct gs_buffer *records = &core->timers->crashes;
     const size_t count = bytes.length / RECORD_SIZE;
     records->length = 0;
     gs_buffer_append(records, bytes.bytes, (count < RECORDS_MAX ? count : RECORDS_MAX) * RECORD_SIZE);
-    return records->failed;
 }
 
 static void remove_record(struct gs_buffer *records, size_t at) {
@@ -85,16 +84,13 @@ static void remove_record(struct gs_buffer *records, size_t at) {
     memmove(records->bytes + at, records->bytes + at + RECORD_SIZE, records->length - at);
 }
 
-int gs_timer_crashes_add(struct gs_core *core, const struct gs_timer_identity *timer, struct gs_slice *ret_note) {
+void gs_timer_crashes_add(struct gs_core *core, const struct gs_timer_identity *timer, struct gs_slice *ret_note) {
     struct gs_buffer *records = &core->timers->crashes;
     if (records->length / RECORD_SIZE == RECORDS_MAX) {
         remove_record(records, 0);
     }
     gs_buffer_append(records, timer, RECORD_SIZE);
-    if (records->failed == 0) {
-        *ret_note = gs_slice_make(records->bytes, records->length);
-    }
-    return records->failed;
+    *ret_note = gs_slice_make(records->bytes, records->length);
 }
 
 void gs_timer_crashes_reset(struct gs_core *core, const struct gs_timer_identity *timer) {
@@ -108,6 +104,6 @@ void gs_timer_crashes_reset(struct gs_core *core, const struct gs_timer_identity
     if (records->length < before) {
         struct gs_buffer note = {0};
         gs_buffer_append(&note, records->bytes, records->length);
-        (void)gs_update_note(&core->later, GS_NOTE_TIMER_CRASHES, &note);
+        gs_update_note(&core->later, GS_NOTE_TIMER_CRASHES, &note);
     }
 }

@@ -25,12 +25,12 @@ void gs_timer_crashes_begin_work(struct gs_core *core, const struct gs_command *
 /* Returns the static reason why the timer is disabled, or NULL. */
 const char *gs_timer_crashes_reason(const struct gs_core *core, const struct gs_timer_identity *timer);
 
-/* Reads the contents of the metadata file. Returns 0 or GS_ENOMEM. */
-int gs_timer_crashes_restore(struct gs_core *core, struct gs_slice bytes);
+/* Reads the contents of the metadata file. */
+void gs_timer_crashes_restore(struct gs_core *core, struct gs_slice bytes);
 /* Counts a crash. The caller must store `*ret_note` as the metadata file before a timer runs. It is borrowed until the
- * next step. Returns 0 or GS_ENOMEM. */
-int gs_timer_crashes_add(struct gs_core *core, const struct gs_timer_identity *timer, struct gs_slice *ret_note);
-/* Resets the count of a timer that has run successfully. Without memory, the metadata file stays as it is. */
+ * next step. */
+void gs_timer_crashes_add(struct gs_core *core, const struct gs_timer_identity *timer, struct gs_slice *ret_note);
+/* Resets the count of a timer that has run successfully. */
 void gs_timer_crashes_reset(struct gs_core *core, const struct gs_timer_identity *timer);
 
 #endif

@@ -1,4 +1,4 @@
-/* The data of the events that remove timers which have had no effect (docs/timers.md). */
+/* The data of the events that remove timers which have had no effect (docs/reference/timers.md). */
 #ifndef GS_NODE_CORE_TIMERS_DROPPED_H
 #define GS_NODE_CORE_TIMERS_DROPPED_H
 

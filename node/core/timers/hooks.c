@@ -11,9 +11,8 @@
 
 #include <string.h>
 
-static bool copy_slice(struct gs_arena *arena, struct gs_slice *slice) {
+static void copy_slice(struct gs_arena *arena, struct gs_slice *slice) {
     slice->bytes = slice->length > 0 ? gs_arena_copy(arena, slice->bytes, slice->length) : NULL;
-    return slice->length == 0 || slice->bytes != NULL;
 }
 
 static int find_target(struct gs_action_run *run, const struct gs_cell *cell, struct gs_action_target **ret_target,
@@ -63,21 +62,19 @@ static bool may_be_stale(struct gs_core *core, const struct gs_timer_attempt *at
            !gs_home_is_here(core, key->aggregate_type, key->aggregate_id);
 }
 
-static int note_reads(const struct gs_action_run *run, struct gs_timer_attempt *attempt) {
+static void note_reads(const struct gs_action_run *run, struct gs_timer_attempt *attempt) {
     attempt->read_count = attempt->reads_started;
     for (const struct gs_action_target *target = run->targets; target != NULL; target = target->next) {
         struct gs_read_key key = target->key;
         if (!target->is_read || !may_be_stale(run->core, attempt, &key)) {
             continue;
         }
-        if (!copy_slice(&attempt->arena, &key.aggregate_type) || !copy_slice(&attempt->arena, &key.aggregate_id) ||
-            gs_arena_grow(&attempt->arena, (void *)&attempt->reads, attempt->read_count, &attempt->read_capacity, 4,
-                          sizeof key) != 0) {
-            return GS_ENOMEM;
-        }
+        copy_slice(&attempt->arena, &key.aggregate_type);
+        copy_slice(&attempt->arena, &key.aggregate_id);
+        gs_arena_grow(&attempt->arena, (void *)&attempt->reads, attempt->read_count, &attempt->read_capacity, 4,
+                      sizeof key);
         attempt->reads[attempt->read_count++] = key;
     }
-    return 0;
 }
 
 static bool changes_timer(const struct gs_write_change *change, struct gs_slice key) {
@@ -92,9 +89,7 @@ static bool changes_timer(const struct gs_write_change *change, struct gs_slice 
 /* The reads of a successful run are recorded too, because a `require` can still reject its write. */
 static int add_removal(struct gs_action_run *run, int error, struct gs_problem *problem) {
     struct gs_timer_attempt *attempt = run->command->owner;
-    if (note_reads(run, attempt) != 0) {
-        return GS_ENOMEM;
-    }
+    note_reads(run, attempt);
     attempt->awaits_deployment = !run->has_started && (error == GS_ENOTFOUND || error == GS_EINVAL);
     if (error == GS_EINVAL) { /* the action's `args` have changed since the timer was set */
         return gs_timer_blame_args(run->call->write.event_type, problem);
@@ -109,23 +104,22 @@ static int add_removal(struct gs_action_run *run, int error, struct gs_problem *
     if (error != 0 || target->is_deleted || changes_timer(target->change, key)) {
         return error;
     }
-    error = gs_timer_make_unset(key, run->arena, &removal);
-    return error != 0 ? error : gs_action_run_add_ops(run, target, &removal, 1, problem);
+    gs_timer_make_unset(key, run->arena, &removal);
+    return gs_action_run_add_ops(run, target, &removal, 1, problem);
 }
 
-int gs_timer_call_fill(struct gs_command *command, const struct gs_timer *stored) {
+void gs_timer_call_fill(struct gs_command *command, const struct gs_timer *stored) {
     static const struct gs_call_hooks hooks = {.before = check_timer, .after = add_removal};
     struct gs_timer timer = *stored;
     struct gs_action_call *call = gs_command_add_call(command);
-    if (call == NULL || !copy_slice(&command->arena, &timer.action) || !copy_slice(&command->arena, &timer.args) ||
-        !copy_slice(&command->arena, &timer.player)) {
-        return GS_ENOMEM;
-    }
+    copy_slice(&command->arena, &timer.action);
+    copy_slice(&command->arena, &timer.args);
+    copy_slice(&command->arena, &timer.player);
     call->write.event_type = timer.action;
     call->write.actor = gs_slice_make(GS_TIMER_ACTOR, strlen(GS_TIMER_ACTOR));
     call->args = timer.args;
     call->player = timer.player;
     call->hooks = &hooks;
     call->timer = ((const struct gs_timer_attempt *)command->owner)->entry->entry.key;
-    return copy_slice(&command->arena, &call->timer) ? 0 : GS_ENOMEM;
+    copy_slice(&command->arena, &call->timer);
 }

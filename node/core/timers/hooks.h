@@ -6,8 +6,7 @@ struct gs_command;
 struct gs_timer;
 
 /* Turns a new write, whose owner is a gs_timer_attempt, into the call of that timer's action. It copies
- * `stored`. Returns 0 or GS_ENOMEM. The call's result is GS_EBUSY if the timer ceases to be due while the call waits.
- */
-int gs_timer_call_fill(struct gs_command *command, const struct gs_timer *stored);
+ * `stored`. The call's result is GS_EBUSY if the timer ceases to be due while the call waits. */
+void gs_timer_call_fill(struct gs_command *command, const struct gs_timer *stored);
 
 #endif

@@ -44,8 +44,8 @@ static int make_op(const struct gs_timer *timer, struct gs_arena *arena, struct 
                               "a timer's time must be in milliseconds since 1970, and before the year 10000");
     }
     const int error = timer->args.length > GS_TIMER_ARGS_MAX ? GS_ETOOBIG : gs_timer_make_set(timer, arena, ret_op);
-    return error == 0 || error == GS_ENOMEM
-               ? error
+    return error == 0
+               ? 0
                : gs_problem_set(problem, GS_ECHECK, "", "a timer's arguments can have at most %d bytes and %d levels",
                                 GS_TIMER_ARGS_MAX, GS_VALUE_DEPTH_MAX - 1);
 }
@@ -56,11 +56,12 @@ int gs_timer_blame_args(struct gs_slice action, struct gs_problem *problem) {
                           (int)action.length, (const char *)action.bytes, cause.field, cause.detail);
 }
 
-static int warn(const struct gs_action_run *run, const struct gs_timer *timer, const char *text, struct gs_slice name) {
+static void warn(const struct gs_action_run *run, const struct gs_timer *timer, const char *text,
+                 struct gs_slice name) {
     struct gs_problem warning;
     gs_problem_set(&warning, GS_ECHECK, "", "the timer \"%.*s\" %s%.*s", (int)timer->key.length,
                    (const char *)timer->key.bytes, text, (int)name.length, (const char *)name.bytes);
-    return gs_action_run_warn(run, gs_slice_make(warning.detail, strlen(warning.detail)));
+    gs_action_run_warn(run, gs_slice_make(warning.detail, strlen(warning.detail)));
 }
 
 /* An unknown action is no error, because it may be deployed before the timer is due. */
@@ -68,19 +69,20 @@ static int check_intent(struct gs_action_run *run, const struct gs_timer *timer,
     const struct gs_action_definition *definition = gs_actions_definition(run->core, timer->action);
     struct gs_slice args = timer->args;
     if (definition == NULL) {
-        return warn(run, timer, "will fail until this action is defined: ", timer->action);
+        warn(run, timer, "will fail until this action is defined: ", timer->action);
+        return 0;
     }
     run->steps += definition->arguments.count;
     const int error = gs_declarations_apply(&definition->arguments, GS_TIMER_ARGS, run->arena, &args, problem);
     if (error != 0) {
         return error == GS_EINVAL ? gs_timer_blame_args(timer->action, problem) : error;
     }
-    return timer->at_ms > 1 && timer->at_ms < MISTAKE_MS_MAX
-               ? warn(
-                     run, timer,
-                     "runs at once, because its time is in 1970 to 1973; pass milliseconds, and add ctx.now to a delay",
-                     gs_slice_make("", 0))
-               : 0;
+    if (timer->at_ms > 1 && timer->at_ms < MISTAKE_MS_MAX) {
+        warn(run, timer,
+             "runs at once, because its time is in 1970 to 1973; pass milliseconds, and add ctx.now to a delay",
+             gs_slice_make("", 0));
+    }
+    return 0;
 }
 
 int gs_timers_schedule(void *context, const struct gs_script_target *name, struct gs_slice key, struct gs_slice action,
@@ -114,6 +116,6 @@ int gs_timers_cancel(void *context, const struct gs_script_target *name, struct 
     if (error != 0 || target->is_deleted) {
         return error;
     }
-    error = gs_timer_make_unset(key, run->arena, &op);
-    return error != 0 ? error : gs_action_run_add_ops(run, target, &op, 1, problem);
+    gs_timer_make_unset(key, run->arena, &op);
+    return gs_action_run_add_ops(run, target, &op, 1, problem);
 }

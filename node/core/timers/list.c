@@ -66,20 +66,16 @@ static const struct gs_timer_entry *next_entry(const struct gs_order *entries, c
 }
 
 /* Returns true if it has taken the command, which then waits for the page's aggregates. */
-static bool awaits_states(struct gs_core *core, struct gs_command *command, struct gs_update *update, int *ret_error) {
+static bool awaits_states(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     const struct gs_timers_request *request = &command->request.timers;
     struct gs_read_key *keys = malloc(request->limit * sizeof *keys);
     struct gs_order_place place;
     uint32_t count = 0;
-    if (keys == NULL) {
-        *ret_error = GS_ENOMEM;
-        return false;
-    }
     for (const struct gs_timer_entry *entry = first_entry(&core->timers->entries, request, &place);
          entry != NULL && count < request->limit; entry = next_entry(&core->timers->entries, request, &place)) {
         keys[count++] = (struct gs_read_key){gs_cell_type(entry->cell), gs_cell_id(entry->cell)};
     }
-    const bool waits = gs_cold_holds_keys(core, command, keys, count, update, ret_error);
+    const bool waits = gs_cold_holds_keys(core, command, keys, count, update);
     free(keys);
     return waits;
 }
@@ -107,16 +103,13 @@ static struct gs_timer_item make_item(struct gs_core *core, struct gs_report *re
     return item;
 }
 
-static int fill_page(struct gs_core *core, struct gs_command *command) {
+static void fill_page(struct gs_core *core, struct gs_command *command) {
     const struct gs_timers_request *request = &command->request.timers;
     struct gs_timers_result *result = &command->result.timers;
     struct gs_report report = {.core = core, .arena = &command->arena};
     struct gs_timer *timers = gs_arena_alloc(&command->arena, request->limit * sizeof *timers);
     result->items = gs_arena_alloc(&command->arena, request->limit * sizeof *result->items);
     result->total = core->stats.timers;
-    if (timers == NULL || result->items == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_order_place place;
     struct gs_slice last = {0};
     size_t bytes = 0;
@@ -135,15 +128,13 @@ static int fill_page(struct gs_core *core, struct gs_command *command) {
         entry = next_entry(&core->timers->entries, request, &place);
     }
     result->next = entry != NULL ? gs_report_slice(&report, last) : (struct gs_slice){0};
-    return report.error;
 }
 
-int gs_timers_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_timers_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_TIMERS);
-    int error = 0;
-    if (awaits_states(core, command, update, &error)) {
-        return error;
+    if (awaits_states(core, command, update)) {
+        return;
     }
-    command->error = error != 0 ? error : fill_page(core, command);
-    return gs_group_answer(core, command, core->timers->changed_group, update);
+    fill_page(core, command);
+    gs_group_answer(core, command, core->timers->changed_group, update);
 }

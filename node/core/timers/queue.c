@@ -25,13 +25,10 @@ void gs_timer_queue_remove(struct gs_timer_place *place) {
     place->queue = NULL;
 }
 
-int gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot) {
-    if (gs_array_reserve((void **)&queue->slots, &queue->capacity, queue->count, sizeof *queue->slots) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot) {
+    gs_array_reserve((void **)&queue->slots, &queue->capacity, queue->count, sizeof *queue->slots);
     gs_timer_queue_remove(slot.place);
     heap_sift_up(queue, queue->count++, slot);
-    return 0;
 }
 
 uint64_t gs_timer_queue_due_ms(const struct gs_timer_queue *queue) {

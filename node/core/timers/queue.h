@@ -23,8 +23,8 @@ struct gs_timer_queue {
     uint32_t count, capacity;
 };
 
-/* Adds a member, and removes it from the queue that it was in. Returns 0 or GS_ENOMEM. */
-int gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot);
+/* Adds a member, and removes it from the queue that it was in. */
+void gs_timer_queue_put(struct gs_timer_queue *queue, struct gs_timer_slot slot);
 /* Does nothing if the member is in no queue. */
 void gs_timer_queue_remove(struct gs_timer_place *place);
 /* Returns the earliest due time, or UINT64_MAX if the queue is empty. */

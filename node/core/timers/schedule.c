@@ -65,18 +65,15 @@ bool gs_timers_await_deployment(const struct gs_core *core, const struct gs_cell
     return entry != NULL;
 }
 
-static int queue_at_once(struct gs_core *core, struct gs_timer_entry *entry) {
+static void queue_at_once(struct gs_core *core, struct gs_timer_entry *entry) {
     const struct gs_timer_slot slot = {core->mono_ms + GS_TIMER_DELAY_MIN_MS, entry->due_ms, &entry->place};
-    const int error = gs_timer_ticket_take(core, entry);
-    return error != 0 ? error : gs_timer_queue_put(&core->timers->queues[GS_TIMERS_IMMEDIATE], slot);
+    gs_timer_ticket_take(core, entry);
+    gs_timer_queue_put(&core->timers->queues[GS_TIMERS_IMMEDIATE], slot);
 }
 
-static int add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs_timer *timer, uint32_t count,
-                     uint64_t not_before_ms) {
+static void add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs_timer *timer, uint32_t count,
+                      uint64_t not_before_ms) {
     struct gs_timer_entry *entry = calloc(1, sizeof *entry + cell->entry.key.length + 1 + timer->key.length);
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     entry->entry.key = make_name(cell, timer->key, entry->name);
     entry->cell = cell;
     entry->at_ms = timer->at_ms;
@@ -89,16 +86,15 @@ static int add_entry(struct gs_core *core, struct gs_cell *cell, const struct gs
     entry->player = gs_timer_hash_player(timer->player);
     entry->may_be_erased = gs_timer_is_erased(core, cell, timer);
     entry->count = count;
-    if (gs_order_insert(&core->timers->entries, &entry->entry) != 0) {
-        free(entry);
-        return GS_ENOMEM;
-    }
+    gs_order_insert(&core->timers->entries, &entry->entry);
     cell->may_have_timers = true;
     core->stats.timers += count;
-    return is_delayed || entry->may_be_erased
-               ? queue_at_once(core, entry)
-               : gs_timer_queue_put(&core->timers->queues[GS_TIMERS_UPCOMING],
-                                    (struct gs_timer_slot){entry->at_ms, entry->due_ms, &entry->place});
+    if (is_delayed || entry->may_be_erased) {
+        queue_at_once(core, entry);
+        return;
+    }
+    gs_timer_queue_put(&core->timers->queues[GS_TIMERS_UPCOMING],
+                       (struct gs_timer_slot){entry->at_ms, entry->due_ms, &entry->place});
 }
 
 static void remove_entry(struct gs_core *core, struct gs_timer_entry *entry) {
@@ -121,11 +117,13 @@ struct rebuilding {
 
 static int add_timer(void *context, const struct gs_timer *timer) {
     const struct rebuilding *rebuilding = context;
-    return gs_id_valid(timer->key) ? add_entry(rebuilding->core, rebuilding->cell, timer, 1, rebuilding->not_before_ms)
-                                   : 0;
+    if (gs_id_valid(timer->key)) {
+        add_entry(rebuilding->core, rebuilding->cell, timer, 1, rebuilding->not_before_ms);
+    }
+    return 0;
 }
 
-static int rebuild(struct gs_core *core, struct gs_cell *cell, uint64_t not_before_ms) {
+static void rebuild(struct gs_core *core, struct gs_cell *cell, uint64_t not_before_ms) {
     struct gs_order_place place;
     for (struct gs_timer_entry *entry = first_of(core, cell, &place); entry != NULL;
          entry = first_of(core, cell, &place)) {
@@ -133,23 +131,24 @@ static int rebuild(struct gs_core *core, struct gs_cell *cell, uint64_t not_befo
     }
     cell->may_have_timers = false;
     if (!gs_aggregate_is_visible(cell->aggregate)) {
-        return 0; /* a revival schedules the timers again */
+        return; /* a revival schedules the timers again */
     }
-    return gs_aggregate_visit_timers(cell->aggregate, add_timer, &(struct rebuilding){core, cell, not_before_ms});
+    gs_aggregate_visit_timers(cell->aggregate, add_timer, &(struct rebuilding){core, cell, not_before_ms});
 }
 
-static int follow_key(struct gs_core *core, struct gs_cell *cell, struct gs_slice key) {
+static void follow_key(struct gs_core *core, struct gs_cell *cell, struct gs_slice key) {
     struct gs_order_place place;
     struct gs_timer timer;
     if (!gs_id_valid(key)) {
-        return 0;
+        return;
     }
     struct gs_timer_entry *entry = seek(core, cell, key, &place);
     if (entry != NULL && gs_slice_compare(gs_timer_entry_key(entry), key) == 0) {
         remove_entry(core, entry);
     }
-    return gs_aggregate_timer(cell->aggregate, key, &timer) ? add_entry(core, cell, &timer, 1, gs_removal_time_ms(core))
-                                                            : 0;
+    if (gs_aggregate_timer(cell->aggregate, key, &timer)) {
+        add_entry(core, cell, &timer, 1, gs_removal_time_ms(core));
+    }
 }
 
 void gs_timers_request_review(struct gs_core *core) {
@@ -159,19 +158,17 @@ void gs_timers_request_review(struct gs_core *core) {
 }
 
 /* Timers that are in no queue have an attempt, which checks for an erasure before each run. */
-static int follow_erasure(struct gs_core *core, struct gs_slice player) {
+static void follow_erasure(struct gs_core *core, struct gs_slice player) {
     const uint32_t hash = gs_timer_hash_player(player);
     struct gs_order_place place;
-    int error = 0;
     for (struct gs_table_entry *found = gs_order_from(&core->timers->entries, gs_slice_make("", 0), &place);
-         found != NULL && error == 0; found = gs_order_next(&core->timers->entries, &place)) {
+         found != NULL; found = gs_order_next(&core->timers->entries, &place)) {
         struct gs_timer_entry *entry = (struct gs_timer_entry *)found;
         if (entry->player == hash && entry->attempt == NULL) {
             entry->may_be_erased = true;
-            error = queue_at_once(core, entry);
+            queue_at_once(core, entry);
         }
     }
-    return error;
 }
 
 /* Makes postponed timers due if the change of an internal aggregate may let them fire. */
@@ -202,38 +199,42 @@ static bool clears_timers(const struct gs_change *change) {
                                         change->cleared_count > 0 && change->cleared[0].type == GS_TYPE_MAP));
 }
 
-int gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
-    int error = 0;
+void gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     if (core->stats.timers > 0 && memcmp(cell->name, "gs.", 3) == 0) {
         wake(core, cell);
         /* A snapshot can bring many erasures, each of which would scan the schedule. */
         const bool erases = delta != NULL && gs_slice_is(gs_cell_type(cell), GS_ERASED_SUBJECT_TYPE);
-        error = erases ? follow_erasure(core, gs_cell_id(cell)) : 0;
+        if (erases) {
+            follow_erasure(core, gs_cell_id(cell));
+        }
     }
     const bool had_timers = cell->may_have_timers;
     bool rebuilds =
         delta == NULL || !cell->listed || (cell->may_have_timers && !gs_aggregate_is_visible(cell->aggregate));
-    for (uint32_t i = 0; error == 0 && !rebuilds && i < delta->count; i++) {
+    for (uint32_t i = 0; !rebuilds && i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
         rebuilds = cell->may_have_timers && clears_timers(change);
-        error = gs_path_is_timer(&change->path) ? follow_key(core, cell, change->path.names[1]) : 0;
+        if (gs_path_is_timer(&change->path)) {
+            follow_key(core, cell, change->path.names[1]);
+        }
     }
-    if (error == 0 && rebuilds) {
-        error = rebuild(core, cell, delta != NULL ? gs_removal_time_ms(core) : 0);
+    if (rebuilds) {
+        rebuild(core, cell, delta != NULL ? gs_removal_time_ms(core) : 0);
     }
     if ((had_timers || cell->may_have_timers) && delta != NULL && !core->mode.recovering) {
         core->timers->changed_group = core->log.open.number;
     }
-    return error;
 }
 
-int gs_timers_loaded(struct gs_core *core, struct gs_cell *cell) {
+void gs_timers_loaded(struct gs_core *core, struct gs_cell *cell) {
     struct gs_order_place place;
     if (core->timers->oldest != NULL) {
         core->timers->advance_mono_ms = core->mono_ms;
     }
     const struct gs_timer_entry *entry = first_of(core, cell, &place);
-    return entry != NULL && gs_timer_entry_key(entry).length == 0 ? rebuild(core, cell, 0) : 0;
+    if (entry != NULL && gs_timer_entry_key(entry).length == 0) {
+        rebuild(core, cell, 0);
+    }
 }
 
 void gs_timers_mark(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *marks) {
@@ -245,10 +246,10 @@ void gs_timers_mark(const struct gs_core *core, const struct gs_cell *cell, stru
     }
 }
 
-int gs_timers_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_marks *marks) {
-    return marks->timer_count > 0
-               ? add_entry(core, cell, &(struct gs_timer){.at_ms = marks->timer_ms}, marks->timer_count, 0)
-               : 0;
+void gs_timers_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_marks *marks) {
+    if (marks->timer_count > 0) {
+        add_entry(core, cell, &(struct gs_timer){.at_ms = marks->timer_ms}, marks->timer_count, 0);
+    }
 }
 
 uint32_t gs_timers_waiting_count(const struct gs_core *core) {

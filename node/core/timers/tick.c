@@ -63,14 +63,15 @@ static int add_attempt(struct gs_core *core, struct gs_timer_entry *entry, struc
     struct gs_timers *timers = core->timers;
     if (timers->attempts == NULL) {
         timers->unused = timers->attempts = calloc(GS_TIMER_ATTEMPTS_MAX, sizeof *timers->attempts);
-        for (int i = 1; timers->attempts != NULL && i < GS_TIMER_ATTEMPTS_MAX; i++) {
+        for (int i = 1; i < GS_TIMER_ATTEMPTS_MAX; i++) {
             timers->attempts[i - 1].next = &timers->attempts[i];
         }
     }
     struct gs_timer_attempt *attempt = timers->unused;
-    if (attempt == NULL || gs_timer_ticket_take(core, entry) != 0) {
+    if (attempt == NULL) {
         return GS_ENOMEM;
     }
+    gs_timer_ticket_take(core, entry);
     timers->unused = attempt->next;
     *attempt = (struct gs_timer_attempt){.entry = entry};
     gs_timer_queue_remove(&entry->place);

@@ -28,26 +28,20 @@ static struct gs_timer_ticket *first_of(const struct gs_core *core, const struct
     return of_cell(gs_order_from(&core->timers->tickets, gs_slice_make(prefix, sizeof prefix), ret_place), cell);
 }
 
-int gs_timer_ticket_take(struct gs_core *core, struct gs_timer_entry *entry) {
+void gs_timer_ticket_take(struct gs_core *core, struct gs_timer_entry *entry) {
     if (entry->ticket == NULL) {
         struct gs_timer_ticket *ticket = calloc(1, sizeof *ticket);
-        if (ticket == NULL) {
-            return GS_ENOMEM;
-        }
         put_number((uintptr_t)entry->cell, ticket->key);
         put_number(entry->at_ms, ticket->key + 8);
         put_number(core->timers->tickets_taken++, ticket->key + 16);
         ticket->entry.key = gs_slice_make(ticket->key, sizeof ticket->key);
         ticket->timer = entry;
         ticket->expected_mono_ms = core->mono_ms + GS_TIMER_EXPECTED_MS;
-        if (gs_order_insert(&core->timers->tickets, &ticket->entry) != 0) {
-            free(ticket);
-            return GS_ENOMEM;
-        }
+        gs_order_insert(&core->timers->tickets, &ticket->entry);
         entry->ticket = ticket;
     }
     entry->ticket->is_behind = false;
-    return gs_timer_queue_put(&core->timers->urgent, (struct gs_timer_slot){entry->due_ms, 0, &entry->ticket->urgent});
+    gs_timer_queue_put(&core->timers->urgent, (struct gs_timer_slot){entry->due_ms, 0, &entry->ticket->urgent});
 }
 
 void gs_timer_ticket_drop(struct gs_core *core, struct gs_timer_entry *entry) {

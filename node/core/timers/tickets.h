@@ -26,8 +26,8 @@ struct gs_timer_ticket {
 
 enum { GS_TIMER_EXPECTED_MS = 5000 /* the time that a reachable home needs to fire a timer, and to report that */ };
 
-/* Gives the timer a ticket if it has none, and makes the ticket urgent. Returns 0 or GS_ENOMEM. */
-int gs_timer_ticket_take(struct gs_core *core, struct gs_timer_entry *entry);
+/* Gives the timer a ticket if it has none, and makes the ticket urgent. */
+void gs_timer_ticket_take(struct gs_core *core, struct gs_timer_entry *entry);
 /* Drops the timer's ticket, if it has one, and makes the timers due that have waited for it. */
 void gs_timer_ticket_drop(struct gs_core *core, struct gs_timer_entry *entry);
 /* True if an earlier timer of the same aggregate has a ticket. */

@@ -22,15 +22,15 @@ enum { GS_TIMER_OVERDUE_MS = 60 * 1000 };
 
 /* schedule.c keeps the schedule equal to the timers of all aggregates. */
 /* Call after each change of an aggregate, before it is relisted. `delta` is NULL if anything may have changed. */
-int gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
+void gs_timers_follow(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta);
 /* Makes the postponed timers due soon, because any aggregate's home may have changed. */
 void gs_timers_request_review(struct gs_core *core);
 /* Call when an evicted aggregate has been loaded. */
-int gs_timers_loaded(struct gs_core *core, struct gs_cell *cell);
+void gs_timers_loaded(struct gs_core *core, struct gs_cell *cell);
 /* Adds the number and the earliest time of an aggregate's timers to its checkpoint metadata. */
 void gs_timers_mark(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *marks);
 /* Schedules an aggregate at startup from that metadata, without loading its state. */
-int gs_timers_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_marks *marks);
+void gs_timers_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_marks *marks);
 /* Returns the number of the timers' commands that have waited for other regions and are still unanswered. */
 uint32_t gs_timers_waiting_count(const struct gs_core *core);
 
@@ -56,6 +56,6 @@ void gs_timers_close(struct gs_core *core);
 void gs_timers_answered(struct gs_core *core, struct gs_update *update);
 
 /* Runs GS_COMMAND_TIMERS (list.c). */
-int gs_timers_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_timers_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 #endif

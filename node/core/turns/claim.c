@@ -47,8 +47,8 @@ static struct gs_turn *find_turn(struct gs_core *core, const struct gs_write_cha
     }
     gs_turn_id(change->aggregate_type, change->aggregate_id, added.id);
     struct gs_turn *turn = gs_turns_find(core, text(added.id));
-    if (turn == NULL && add && turns->count < GS_TURNS_MAX &&
-        gs_array_reserve((void **)&turns->list, &turns->capacity, turns->count, sizeof *turns->list) == 0) {
+    if (turn == NULL && add && turns->count < GS_TURNS_MAX) {
+        gs_array_reserve((void **)&turns->list, &turns->capacity, turns->count, sizeof *turns->list);
         turn = &turns->list[turns->count++];
         *turn = added;
     }
@@ -63,9 +63,10 @@ static bool read_rivals(struct gs_core *core, const struct gs_turn *turn, struct
     if (cell == NULL) {
         return true;
     }
-    if (gs_cold_fetch(core, cell) != 0 || gs_aggregate_write_value(cell->aggregate, &ret_rivals->value) != 0) {
+    if (gs_cold_fetch(core, cell) != 0) {
         return false;
     }
+    gs_aggregate_write_value(cell->aggregate, &ret_rivals->value);
     gs_reader_init(&reader, ret_rivals->value.bytes, ret_rivals->value.length);
     for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && ret_rivals->count < RIVALS_MAX; left--) {
         struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
@@ -132,7 +133,6 @@ static int claim(struct gs_core *core, struct gs_turn *turn, struct gs_slice act
     }
     ops[rivals.count] = (struct gs_op){
         .kind = GS_OP_SET, .path = {.depth = 1, .names = &region}, .value = gs_slice_make(time.bytes, time.length)};
-    error = error != 0 ? error : time.failed;
     error = error != 0 ? error : write_record(core, turn, actor, ops, rivals.count + 1);
     if (error == 0) {
         turn->origin = core->origins.self->origin;

@@ -97,31 +97,21 @@ static void count_bytes(struct gs_volatile *all, struct gs_volatile_cell *cell) 
 
 /* Invalidates the view that request threads have cached. This is needed even without one, because it also notifies
  * listeners. */
-static int unpublish(struct gs_volatile_cell *cell, struct gs_update *update) {
+static void unpublish(struct gs_volatile_cell *cell, struct gs_update *update) {
     cell->published = false;
-    int error = gs_update_publish(update, NULL, cell->entry.key);
-    if (error == 0) {
-        update->publishes[update->publish_count - 1].is_volatile = true;
-    }
-    return error;
+    gs_update_publish(update, NULL, cell->entry.key);
+    update->publishes[update->publish_count - 1].is_volatile = true;
 }
 
 static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slice type, struct gs_slice id,
                                          uint64_t until_mono_ms) {
     uint32_t count = (uint32_t)all->cells.count;
     struct gs_volatile_cell *cell = calloc(1, sizeof *cell + type.length + 1 + id.length);
-    if (cell == NULL ||
-        gs_array_reserve((void **)&all->due, &all->due_capacity, count, sizeof(struct gs_volatile_cell *)) != 0) {
-        free(cell);
-        return NULL;
-    }
+    gs_array_reserve((void **)&all->due, &all->due_capacity, count, sizeof(struct gs_volatile_cell *));
     cell->entry.key = make_key(type, id, (uint8_t *)cell->name);
     cell->type = gs_slice_make(cell->name, type.length);
     cell->id = gs_slice_make(cell->name + type.length + 1, id.length);
-    if (gs_table_insert(&all->cells, &cell->entry) != 0) {
-        free(cell);
-        return NULL;
-    }
+    gs_table_insert(&all->cells, &cell->entry);
     cell->published = true; /* the published view says that the aggregate does not exist */
     cell->due_mono_ms = until_mono_ms;
     heap_sift_up(all, count, cell);
@@ -129,14 +119,12 @@ static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slic
     return cell;
 }
 
-static int list(struct gs_volatile *all, struct gs_volatile_cell *cell, bool was_listed) {
+static void list(struct gs_volatile *all, struct gs_volatile_cell *cell, bool was_listed) {
     if (exists(cell) && !was_listed) {
-        return gs_order_insert(&all->listed, &cell->entry);
-    }
-    if (!exists(cell) && was_listed) {
+        gs_order_insert(&all->listed, &cell->entry);
+    } else if (!exists(cell) && was_listed) {
         gs_order_remove(&all->listed, cell->entry.key);
     }
-    return 0;
 }
 
 /* Reports whose access changes if `next`, which may be NULL, replaces the cell's state. */
@@ -156,10 +144,6 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     uint64_t until_mono_ms = core->mono_ms + state->left_ms;
     struct gs_volatile_cell *cell = gs_volatile_find(core, state->type, state->id);
     cell = cell != NULL ? cell : add_cell(all, state->type, state->id, until_mono_ms);
-    if (cell == NULL) {
-        gs_aggregate_free(state->aggregate);
-        return GS_ENOMEM;
-    }
     bool was_listed = exists(cell);
     report_readers(core, cell, state->aggregate);
     gs_aggregate_free(cell->aggregate);
@@ -183,14 +167,14 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
     if (state->from == 0 && core->peers.count > 0) {
         gs_volatile_send_soon(core);
     }
-    int error = list(all, cell, was_listed);
-    error =
-        error != 0 ? error : gs_indexes_follow(core, cell->type, cell->id, exists(cell) ? cell->aggregate : NULL, true);
-    return error != 0 ? error : unpublish(cell, update);
+    list(all, cell, was_listed);
+    gs_indexes_follow(core, cell->type, cell->id, exists(cell) ? cell->aggregate : NULL, true);
+    unpublish(cell, update);
+    return 0;
 }
 
 /* Removes the first cell of the heap. Its name stays valid until the next step, because the update refers to it. */
-static int remove_first(struct gs_volatile *all, struct gs_update *update) {
+static void remove_first(struct gs_volatile *all, struct gs_update *update) {
     struct gs_volatile_cell *cell = all->due[0];
     struct gs_volatile_cell *last = all->due[all->cells.count - 1];
     if (exists(cell)) {
@@ -207,7 +191,7 @@ static int remove_first(struct gs_volatile *all, struct gs_update *update) {
     gs_buffer_close(&cell->removals);
     cell->newer = all->gone;
     all->gone = cell;
-    return unpublish(cell, update);
+    unpublish(cell, update);
 }
 
 static void free_removed(struct gs_volatile *all) {
@@ -272,8 +256,8 @@ int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
             error = keep_removals(core, cell, update);
         } else if (cell->until_mono_ms <= core->mono_ms) {
             report_readers(core, cell, NULL);
-            error = gs_indexes_follow(core, cell->type, cell->id, NULL, true);
-            error = error != 0 ? error : remove_first(all, update);
+            gs_indexes_follow(core, cell->type, cell->id, NULL, true);
+            remove_first(all, update);
         } else {
             cell->due_mono_ms = cell->until_mono_ms;
             heap_sift_down(all, (uint32_t)all->cells.count, cell->place, cell);
@@ -307,8 +291,8 @@ void gs_volatile_etag(const struct gs_volatile_cell *cell, char ret_etag[GS_ETAG
     ret_etag[GS_ETAG_SIZE - 1] = '\0';
 }
 
-static int write_document(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_buffer *out,
-                          struct gs_servers_part *ret_part) {
+static void write_document(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_buffer *out,
+                           struct gs_servers_part *ret_part) {
     const struct gs_rules *rules = gs_rules_find(core, cell->type);
     const struct gs_document document = {
         .type = cell->type,
@@ -321,10 +305,9 @@ static int write_document(const struct gs_core *core, const struct gs_volatile_c
         .is_volatile = true,
         .ret_servers_part = ret_part,
     };
-    int error = gs_document_write_open(&document, (struct gs_namer){0}, out);
+    gs_document_write_open(&document, (struct gs_namer){0}, out);
     gs_json_clock(out, "expiresAt", gs_hlc_from_ms(core->now_ms + (cell->until_mono_ms - core->mono_ms)));
     gs_json_end_object(out);
-    return error != 0 ? error : out->failed;
 }
 
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
@@ -335,7 +318,6 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
     struct gs_buffer tag = {0}; /* empty: `etag` */
     uint64_t aliases = 0;
     struct gs_servers_part part = {0};
-    struct gs_view *view = NULL;
     bool shown = cell != NULL && exists(cell);
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
@@ -344,23 +326,23 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
         const struct gs_rules *rules = gs_rules_find(core, type);
         aliases = gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate);
         gs_volatile_etag(cell, etag);
+        write_document(core, cell, &json, &part);
+        if (aliases != 0) {
+            gs_document_tag(etag, NULL, aliases, &tag);
+        }
     }
-    if (!shown || (write_document(core, cell, &json, &part) == 0 &&
-                   (aliases == 0 || gs_document_tag(etag, NULL, aliases, &tag) == 0))) {
-        view = gs_view_new(make_key(type, id, key), gs_slice_make(json.bytes, json.length),
-                           aliases != 0 ? gs_slice_make(tag.bytes, tag.length) : gs_slice_make(etag, strlen(etag)));
-    }
+    struct gs_view *view =
+        gs_view_new(make_key(type, id, key), gs_slice_make(json.bytes, json.length),
+                    aliases != 0 ? gs_slice_make(tag.bytes, tag.length) : gs_slice_make(etag, strlen(etag)));
     gs_buffer_close(&tag);
     gs_buffer_close(&json);
-    if (view != NULL) {
-        view->exists = shown;
-        view->expires_ms = shown ? core->now_ms + (cell->until_mono_ms - core->mono_ms) : 0;
-        view->is_volatile = true;
-        view->aliases = aliases;
-        view->servers_part = part;
-        view->version = cell != NULL ? cell->version : 0;
-        memcpy(view->etag, etag, sizeof etag);
-    }
+    view->exists = shown;
+    view->expires_ms = shown ? core->now_ms + (cell->until_mono_ms - core->mono_ms) : 0;
+    view->is_volatile = true;
+    view->aliases = aliases;
+    view->servers_part = part;
+    view->version = cell != NULL ? cell->version : 0;
+    memcpy(view->etag, etag, sizeof etag);
     return gs_readers_attach(gs_rules_find(core, type), shown ? cell->aggregate : NULL, view);
 }
 

@@ -14,13 +14,18 @@ static int spend_dropped(const struct gs_core *core, const struct gs_write_chang
     struct gs_arena arena = {0};
     const struct gs_op *ops = NULL;
     uint32_t count = 0;
-    int error = unsets ? gs_spend_dropped_ops(core, change, aggregate, &arena, &ops, &count) : 0;
-    if (error == 0 && count > 0) {
+    if (unsets) {
+        gs_spend_dropped_ops(core, change, aggregate, &arena, &ops, &count);
+    }
+    int error = 0;
+    if (count > 0) {
         *clock = gs_hlc_next(*clock, core->now_ms);
         const struct gs_stamp stamp = {.origin = gs_volatile_writer, .seq = *clock, .clock = *clock, .draws = true};
         struct gs_delta spent;
         error = gs_aggregate_prepare(aggregate, ops, count, &stamp, "", &arena, &spent, NULL);
-        error = error != 0 ? error : gs_aggregate_apply(aggregate, &spent);
+        if (error == 0) {
+            gs_aggregate_apply(aggregate, &spent);
+        }
     }
     gs_arena_close(&arena);
     return error;
@@ -30,11 +35,11 @@ int gs_volatile_apply_copy(const struct gs_core *core, const struct gs_write_cha
                            const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                            struct gs_volatile_state *state) {
     struct gs_aggregate *copy = gs_aggregate_clone(aggregate, NULL);
-    int error = copy == NULL ? GS_ENOMEM : gs_aggregate_apply(copy, delta);
-    error = error != 0 ? error : spend_dropped(core, change, delta, copy, &state->clock);
+    gs_aggregate_apply(copy, delta);
+    int error = spend_dropped(core, change, delta, copy, &state->clock);
     if (error == 0) { /* the state is never merged, so it needs no causal metadata */
         const struct gs_stability all = {.stable = gs_aggregate_context(copy)};
-        error = gs_aggregate_compact(copy, &all);
+        gs_aggregate_compact(copy, &all);
     }
     if (error == 0 && gs_aggregate_bytes(copy) > GS_VOLATILE_AGGREGATE_BYTES_MAX) {
         error = GS_ETOOBIG;

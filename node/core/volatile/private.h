@@ -26,8 +26,7 @@ struct gs_volatile {
 
 /* Returns the clock up to which removals have settled (removals.h), or UINT64_MAX if there is no other region. */
 gs_hlc gs_volatile_settled(const struct gs_core *core);
-/* Gives `state` the aggregate that the delta makes of a copy, and may advance its clock. Returns 0, GS_ENOMEM or
- * GS_ETOOBIG. */
+/* Gives `state` the aggregate that the delta makes of a copy, and may advance its clock. Returns 0 or GS_ETOOBIG. */
 int gs_volatile_apply_copy(const struct gs_core *core, const struct gs_write_change *change,
                            const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                            struct gs_volatile_state *state);

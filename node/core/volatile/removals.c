@@ -206,7 +206,7 @@ struct merging {
 static void add_op(struct merging *merging, enum gs_op_kind kind, const struct gs_path *path, struct gs_slice value) {
     struct gs_op op = {.kind = kind, .leaves_rights = kind == GS_OP_UNSET};
     op.value = gs_slice_make(gs_arena_copy(&merging->arena, value.bytes, value.length), value.length);
-    (void)gs_path_copy(path, &merging->arena, &op.path);
+    gs_path_copy(path, &merging->arena, &op.path);
     gs_buffer_append(&merging->ops, &op, sizeof op);
 }
 

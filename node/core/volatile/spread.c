@@ -40,12 +40,10 @@ static bool is_for(const struct gs_volatile_cell *cell, const struct gs_peer_sta
            (cell->from == 0 || (cell->from != peer->id && (link->relays || cell->change <= link->all)));
 }
 
-static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell, bool with_removals,
-                      struct gs_buffer *out) {
-    if (cell->aggregate != NULL && cell->sent.length == 0 &&
-        gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &cell->sent) != 0) {
-        gs_buffer_close(&cell->sent);
-        return GS_ENOMEM;
+static void write_item(const struct gs_core *core, struct gs_volatile_cell *cell, bool with_removals,
+                       struct gs_buffer *out) {
+    if (cell->aggregate != NULL && cell->sent.length == 0) {
+        gs_aggregate_encode(cell->aggregate, GS_ENCODE_FULL, &cell->sent);
     }
     const struct gs_volatile_item item = {
         .type = cell->type,
@@ -59,12 +57,11 @@ static int write_item(const struct gs_core *core, struct gs_volatile_cell *cell,
         .state = gs_slice_make(cell->sent.bytes, cell->sent.length),
     };
     gs_volatile_item_write(&item, out);
-    return out->failed;
 }
 
 /* Sends one message with the next states, if any, and an acknowledgment. */
-static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_volatile_cell **next,
-                    struct gs_update *update) {
+static void send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_volatile_cell **next,
+                     struct gs_update *update) {
     struct gs_volatile_link *link = &peer->volatiles;
     struct gs_volatile_message message = {
         .seen = link->seen, .missed = link->lacking, .relay = core->volatiles->lacks_link};
@@ -73,17 +70,16 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     uint64_t before = link->told;
     struct gs_buffer items = {0};
     struct gs_buffer out = {0};
-    int error = 0;
-    while (*next != NULL && error == 0 && items.length < MESSAGE_BYTES && message.count < GS_VOLATILE_ITEMS_MAX) {
+    while (*next != NULL && items.length < MESSAGE_BYTES && message.count < GS_VOLATILE_ITEMS_MAX) {
         if (is_for(*next, peer)) {
             message.count++;
-            error = write_item(core, *next, with_removals, &items);
+            write_item(core, *next, with_removals, &items);
         }
         link->told = (*next)->change;
         *next = (*next)->newer;
     }
     bool tells = message.count > 0 || link->confirms || link->asked != message.relay;
-    if (error == 0 && tells) {
+    if (tells) {
         message.number = message.count > 0 ? ++link->sent : 0;
         link->confirms = false;
         link->asked = message.relay;
@@ -94,22 +90,21 @@ static int send_one(struct gs_core *core, struct gs_peer_state *peer, struct gs_
             link->messages[link->sent % GS_VOLATILE_BUNDLES_MAX].mono_ms = core->mono_ms;
             link->unseen += out.length;
         }
-        error = gs_update_send_in(update, peer->id, GS_LANE_FRESH, &out);
+        gs_update_send_in(update, peer->id, GS_LANE_FRESH, &out);
     }
     gs_buffer_close(&items);
-    return error;
 }
 
 static bool may_send(const struct gs_volatile_link *link) {
     return link->sent - link->heard < GS_VOLATILE_BUNDLES_MAX && link->unseen < GS_VOLATILE_UNSEEN_MAX;
 }
 
-static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static void send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_volatile_link *link = &peer->volatiles;
     /* The format of a state depends on the peer's feature level. */
     if (peer->admission.level == 0 && core->config.version != NULL && core->volatiles->cells.count > 0) {
         gs_volatile_send_soon(core);
-        return 0;
+        return;
     }
     if (!link->begun) {
         link->begun = true;
@@ -117,14 +112,13 @@ static int send_to(struct gs_core *core, struct gs_peer_state *peer, struct gs_u
     }
     bool open = may_send(link);
     struct gs_volatile_cell *next = open ? first_unsent(core->volatiles, link) : NULL;
-    int error = send_one(core, peer, &next, update);
-    while (error == 0 && next != NULL && may_send(link)) {
-        error = send_one(core, peer, &next, update);
+    send_one(core, peer, &next, update);
+    while (next != NULL && may_send(link)) {
+        send_one(core, peer, &next, update);
     }
-    if (error == 0 && open && next == NULL) {
+    if (open && next == NULL) {
         link->told = core->volatiles->changes;
     }
-    return error;
 }
 
 /* Rewinds the link to before its unacknowledged messages, one of which was lost. A message that followed an earlier
@@ -189,20 +183,18 @@ static void check_links(struct gs_core *core) {
     all->lacks_link = lacks;
 }
 
-int gs_volatile_step(struct gs_core *core, struct gs_update *update) {
+void gs_volatile_step(struct gs_core *core, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
-    int error = 0;
     if (core->peers.count > 0 && core->mono_ms >= all->look_mono_ms) {
         check_links(core);
     }
     if (all->send_mono_ms == 0 || core->mono_ms < all->send_mono_ms) {
-        return 0;
+        return;
     }
     all->send_mono_ms = 0;
-    for (uint32_t i = 0; i < core->peers.count && error == 0; i++) {
-        error = send_to(core, &core->peers.list[i], update);
+    for (uint32_t i = 0; i < core->peers.count; i++) {
+        send_to(core, &core->peers.list[i], update);
     }
-    return error;
 }
 
 uint64_t gs_volatile_deadline(const struct gs_core *core) {
@@ -314,8 +306,8 @@ static int handle_ack(struct gs_core *core, struct gs_peer_state *peer, const st
     return 0;
 }
 
-int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                        struct gs_update *update) {
+void gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                         struct gs_update *update) {
     const struct gs_volatile_message *news = &message->news;
     bool relays = false;
     int error = handle_ack(core, peer, news);
@@ -339,9 +331,9 @@ int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const 
     if (relays && news->count > 0) {
         gs_volatile_send_soon(core);
     }
-    if (error == GS_ENOMEM || error == 0) {
-        return error;
+    if (error == 0) {
+        return;
     }
     core->stats.batches_refused++;
-    return gs_update_drop(update, peer->id);
+    gs_update_drop(update, peer->id);
 }

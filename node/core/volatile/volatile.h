@@ -100,8 +100,8 @@ extern const gs_origin gs_volatile_writer;
 /* Returns the time to live of a volatile type's aggregates, or 0 if the type is durable. */
 uint32_t gs_volatile_ttl_ms(const struct gs_core *core, struct gs_slice type);
 
-/* Checks whether a schema may give the type this time to live (0: durable). Returns 0, GS_ENOMEM, or GS_EVOLATILE if
- * the type would switch between durable and volatile while it has aggregates. */
+/* Checks whether a schema may give the type this time to live (0: durable). Returns 0 or GS_EVOLATILE if the type would
+ * switch between durable and volatile while it has aggregates. */
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem);
 
 /* Returns the table entry of a volatile aggregate, or NULL if there is none. A deleted aggregate keeps its entry until
@@ -119,15 +119,14 @@ struct gs_volatile_state {
     uint32_t left_ms;
     uint64_t from;
 };
-/* Makes `state` the current state of its volatile aggregate. Takes ownership of `state->aggregate`, even on failure.
- * Returns 0 or GS_ENOMEM. */
+/* Makes `state` the current state of its volatile aggregate. Takes ownership of `state->aggregate`, even on failure. */
 int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update);
 /* Treats the state as locally written, so that it is sent to all peers. */
 void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell);
-/* Removes the expired aggregates at the beginning of each step. Returns 0 or GS_ENOMEM. */
+/* Removes the expired aggregates at the beginning of each step. */
 int gs_volatile_expire(struct gs_core *core, struct gs_update *update);
-/* Returns a reference to a view (the rendered JSON and ETag) of a volatile aggregate, or NULL when out of memory or if
- * a name is invalid. `cell` is NULL for an unknown aggregate. */
+/* Returns a reference to a view (the rendered JSON and ETag) of a volatile aggregate, or NULL when a name is invalid.
+ * `cell` is NULL for an unknown aggregate. */
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
                                  struct gs_slice id);
 /* Shortens the remaining life of every volatile aggregate by `ms`. */
@@ -153,13 +152,13 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
 /* The following functions replicate volatile aggregates (spread.c). */
 /* Schedules the next messages that send changed volatile aggregates to the peers. */
 void gs_volatile_send_soon(struct gs_core *core);
-int gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                        struct gs_update *update);
+void gs_volatile_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                         struct gs_update *update);
 /* Call when the link to `peer` has closed. Forwards the volatile states recently received from it to the other peers,
  * because it may have failed before it reached them. */
 void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *peer);
 /* Sends the volatile states and acknowledgments that are due to the peers. Runs at the end of each step of the core. */
-int gs_volatile_step(struct gs_core *core, struct gs_update *update);
+void gs_volatile_step(struct gs_core *core, struct gs_update *update);
 /* Returns the time of the next expiry or replication work, or UINT64_MAX if there is none. */
 uint64_t gs_volatile_deadline(const struct gs_core *core);
 

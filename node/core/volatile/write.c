@@ -144,7 +144,9 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
     bool existed = gs_aggregate_exists(target.aggregate);
     error = error != 0 ? error : gs_write_prepare_change(core, change, &target, &stamp, violations, &delta, result);
     error = error != 0 ? error : prepare_empty(core, change, &stamp, &staging->arena, &target, &delta);
-    error = error != 0 ? error : gs_counted_report(core, change, target.aggregate, &delta, result->arena, ret_change);
+    if (error == 0) {
+        gs_counted_report(core, change, target.aggregate, &delta, result->arena, ret_change);
+    }
     if (error != 0 || is_idle(change, &target)) {
         return error;
     }
@@ -162,12 +164,8 @@ static int stage_change(struct gs_core *core, struct staging *staging, const str
         gs_problem_set(&result->problem, error, "", "a volatile aggregate can have at most %d bytes",
                        GS_VOLATILE_AGGREGATE_BYTES_MAX);
     }
-    if (error == 0 &&
-        gs_arena_grow(&staging->arena, &staging->items, staging->count, &staging->capacity, 4, sizeof staged) != 0) {
-        gs_aggregate_free(staged.state.aggregate);
-        error = GS_ENOMEM;
-    }
     if (error == 0) {
+        gs_arena_grow(&staging->arena, &staging->items, staging->count, &staging->capacity, 4, sizeof staged);
         ret_change->created = !existed;
         ret_change->version = staged.state.version;
         staging->items[staging->count++] = staged;
@@ -243,7 +241,7 @@ static int fill_result(struct gs_core *core, struct gs_command *command, uint32_
     const struct gs_write *write = &command->request.write.writes[index];
     struct gs_write_result *result = &command->result.write.items[index];
     result->region = gs_arena_copy(&command->arena, core->origins.self->region, strlen(core->origins.self->region) + 1);
-    for (uint32_t i = 0; i < write->change_count && result->region != NULL; i++) {
+    for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
         if (command->request.write.want_views || command->request.write.want_tags) {
             const struct gs_volatile_cell *cell = gs_volatile_find(core, change->aggregate_type, change->aggregate_id);
@@ -253,11 +251,11 @@ static int fill_result(struct gs_core *core, struct gs_command *command, uint32_
             }
         }
     }
-    return result->region == NULL ? GS_ENOMEM : 0;
+    return 0;
 }
 
 /* Adds the current ETag to the result of a conflicting write, as the base for the client's retry. */
-static int report_current(const struct gs_core *core, struct gs_command *command, uint32_t index) {
+static void report_current(const struct gs_core *core, struct gs_command *command, uint32_t index) {
     const struct gs_write *write = &command->request.write.writes[index];
     struct gs_write_result *result = &command->result.write.items[index];
     const struct gs_volatile_cell *cell =
@@ -265,18 +263,16 @@ static int report_current(const struct gs_core *core, struct gs_command *command
             ? gs_volatile_find(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id)
             : NULL;
     if (!result->has_current_version || cell == NULL || cell->aggregate == NULL) {
-        return 0;
+        return;
     }
     const struct gs_rules *rules = gs_rules_find(core, cell->type);
     struct gs_buffer tag = {0};
     char etag[GS_ETAG_SIZE];
     gs_volatile_etag(cell, etag);
-    (void)gs_document_tag(etag, NULL, gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate),
-                          &tag);
+    gs_document_tag(etag, NULL, gs_document_aliases(rules != NULL ? &rules->schema : NULL, cell->aggregate), &tag);
     gs_buffer_byte(&tag, '\0');
-    result->current_tag = tag.failed == 0 ? gs_arena_copy(&command->arena, tag.bytes, tag.length) : NULL;
+    result->current_tag = gs_arena_copy(&command->arena, tag.bytes, tag.length);
     gs_buffer_close(&tag);
-    return result->current_tag == NULL ? GS_ENOMEM : 0;
 }
 
 int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t index, struct gs_update *update) {
@@ -292,7 +288,7 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
         failed = put_all(core, command, &staging, update);
         failed = failed != 0 ? failed : fill_result(core, command, index);
     } else {
-        failed = report_current(core, command, index);
+        report_current(core, command, index);
     }
     close_staging(&staging);
     return failed;
@@ -357,7 +353,9 @@ static int check_command(const struct gs_core *core, struct gs_command *command)
 int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_WRITE);
     command->error = check_command(core, command);
-    command->error = command->error != 0 ? command->error : gs_write_allocate_results(command);
+    if (command->error == 0) {
+        gs_write_allocate_results(command);
+    }
     int failed = 0;
     if (command->error == 0 && command->request.write.atomic) {
         failed = write_atomic(core, command, update);
@@ -371,25 +369,21 @@ int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct
 }
 
 /* True if the order has a name of this type. */
-static int has_any(const struct gs_order *order, struct gs_slice type, bool *ret_has) {
+static void has_any(const struct gs_order *order, struct gs_slice type, bool *ret_has) {
     struct gs_order_place place;
     struct gs_buffer key = {0};
     gs_buffer_append(&key, type.bytes, type.length);
     gs_buffer_byte(&key, '/');
-    const struct gs_table_entry *entry =
-        key.failed == 0 ? gs_order_after(order, gs_slice_make(key.bytes, key.length), &place) : NULL;
+    const struct gs_table_entry *entry = gs_order_after(order, gs_slice_make(key.bytes, key.length), &place);
     *ret_has = entry != NULL && entry->key.length > key.length && memcmp(entry->key.bytes, key.bytes, key.length) == 0;
-    int error = key.failed;
     gs_buffer_close(&key);
-    return error;
 }
 
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem) {
     bool was = gs_volatile_ttl_ms(core, type) > 0;
     bool has = false;
-    int error = was != (ttl_ms > 0) ? has_any(was ? &core->volatiles->listed : &core->cells.listed, type, &has) : 0;
-    if (error != 0) {
-        return gs_problem_set(problem, error, "", "out of memory");
+    if (was != (ttl_ms > 0)) {
+        has_any(was ? &core->volatiles->listed : &core->cells.listed, type, &has);
     }
     if (has) {
         return gs_problem_set(problem, GS_EVOLATILE, "/lifetime/kind", "the type still has %s aggregates",

@@ -64,10 +64,8 @@ bool gs_confirmations_add(struct gs_core *core, struct gs_command *command, cons
     it->need.origin = awaited != NULL ? awaited->origin : (gs_origin){0};
     put_number(it->need.seq, awaited != NULL ? awaited->seq : 0);
     put_number(it->time.mono_ms, command->wait.deadline_mono_ms);
-    if (gs_order_insert(&all->by_time, &it->by_time) != 0 || gs_order_insert(&all->by_need, &it->by_need) != 0) {
-        gs_order_remove(&all->by_time, it->by_time.key);
-        return false;
-    }
+    gs_order_insert(&all->by_time, &it->by_time);
+    gs_order_insert(&all->by_need, &it->by_need);
     all->bytes += it->bytes;
     gs_waits_add(core, command, update);
     return true;

@@ -12,7 +12,7 @@
 enum { GS_CONFIRMATIONS_BYTES_MAX = 256 * 1024 * 1024 };
 
 /* Takes a write whose time is not up. `awaited` is an event that too few regions have stored, or NULL if the write
- * depends on no single event. Returns false, and does not take the write, if the node is stopping or lacks memory. A
+ * depends on no single event. Returns false, and does not take the write, if the node is stopping. A
  * write that has waited before, or that finds fewer than its `waits_max` in the line, is exempt from the limit. */
 bool gs_confirmations_add(struct gs_core *core, struct gs_command *command, const struct gs_head *awaited,
                           struct gs_update *update);

@@ -31,7 +31,12 @@ static int raise_head(struct gs_vector *vector, const gs_origin *origin, uint64_
 /* A region may have lost its disk since it wrote a batch, so the log counts only while no link brings its vector. */
 static int list_stored(const struct gs_core *core, const gs_public_key *key, struct gs_vector *has) {
     const struct gs_peer_state *peer = gs_relay_peer(core, key);
-    int error = peer == NULL || !peer->heard ? gs_stable_shown_by(core, key, has) : gs_vector_copy(has, &peer->told);
+    int error = 0;
+    if (peer == NULL || !peer->heard) {
+        error = gs_stable_shown_by(core, key, has);
+    } else {
+        gs_vector_copy(has, &peer->told);
+    }
     if (error == 0 && peer != NULL) {
         error = raise_head(has, &peer->stored.origin, peer->stored.seq);
         error = error != 0 ? error : raise_head(has, &peer->delivered.origin, peer->delivered.seq);
@@ -57,7 +62,8 @@ int gs_copies_vector(const struct gs_core *core, uint32_t regions, struct gs_vec
     GS_ASSERT(regions > 0 && ret_vector->count == 0);
     const uint32_t needed = (uint32_t)least(regions - 1, gs_acting_count_others(core));
     if (needed == 0) {
-        return gs_vector_copy(ret_vector, &core->log.stored);
+        gs_vector_copy(ret_vector, &core->log.stored);
+        return 0;
     }
     struct gs_vector *others = calloc(core->config.trust->count, sizeof *others);
     uint32_t count = 0;
@@ -118,17 +124,17 @@ void gs_copies_watch(struct gs_core *core) {
 
 /* The note is a sequence of origins, each followed by its number. Only this region's own events cause a save, because
  * the log shows that the author of any other event has it. */
-int gs_copies_save(struct gs_core *core, struct gs_update *update) {
+void gs_copies_save(struct gs_core *core, struct gs_update *update) {
     struct gs_waits *waits = core->waits;
     if (!waits->saves_copied || core->mode.halted) {
-        return 0;
+        return;
     }
     for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
         gs_copies_keep(core, gs_relay_peer_at(core, i));
     }
     const uint64_t seq = gs_vector_seq(&waits->copied, &core->origins.self->origin);
     if (seq == waits->saved_seq) {
-        return 0;
+        return;
     }
     struct gs_buffer note = {0};
     for (uint32_t i = 0; i < waits->copied.count; i++) {
@@ -137,11 +143,14 @@ int gs_copies_save(struct gs_core *core, struct gs_update *update) {
     }
     waits->saved_seq = seq;
     waits->saved_mono_ms = core->mono_ms;
-    return gs_update_note(update, GS_NOTE_COPIED, &note);
+    gs_update_note(update, GS_NOTE_COPIED, &note);
 }
 
 int gs_copies_tick(struct gs_core *core, struct gs_update *update) {
-    return core->mono_ms - core->waits->saved_mono_ms < SAVE_EVERY_MS ? 0 : gs_copies_save(core, update);
+    if (core->mono_ms - core->waits->saved_mono_ms >= SAVE_EVERY_MS) {
+        gs_copies_save(core, update);
+    }
+    return 0;
 }
 
 void gs_copies_recover(struct gs_core *core, struct gs_slice bytes) {

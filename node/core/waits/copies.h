@@ -26,7 +26,7 @@ void gs_copies_keep(struct gs_core *core, const struct gs_peer_state *peer);
 /* After gs_copies_watch, the others keep the confirmations in the note GS_NOTE_COPIED, for a restart
  * without peers. The tick saves at most once a second, so a crash can make the latest events wait again. */
 void gs_copies_watch(struct gs_core *core);
-int gs_copies_save(struct gs_core *core, struct gs_update *update);
+void gs_copies_save(struct gs_core *core, struct gs_update *update);
 int gs_copies_tick(struct gs_core *core, struct gs_update *update);
 void gs_copies_recover(struct gs_core *core, struct gs_slice bytes);
 void gs_copies_close(struct gs_core *core);

@@ -119,8 +119,8 @@ static bool awaits_shares(struct gs_core *core, const struct gs_write_change *ch
     }
     struct gs_arena arena = {0};
     struct dropped dropped = {.core = core, .change = change};
-    int result = gs_write_stored_ops(core, change, cell->aggregate, &arena, &dropped.ops);
-    result = result != 0 ? result : gs_aggregate_visit_rights(cell->aggregate, visit_dropped, &dropped);
+    gs_write_stored_ops(core, change, cell->aggregate, &arena, &dropped.ops);
+    int result = gs_aggregate_visit_rights(cell->aggregate, visit_dropped, &dropped);
     gs_arena_close(&arena);
     cell->leaves_rights = dropped.any || result < 0;
     return result > 0;

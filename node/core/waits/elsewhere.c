@@ -30,7 +30,8 @@ static int need_shown(struct gs_core *core, const struct gs_write *write, struct
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
         if (cell != NULL && gs_cold_fetch(core, cell) != 0) {
-            return gs_vector_copy(needed, &core->log.stored); /* this covers everything that the response shows */
+            gs_vector_copy(needed, &core->log.stored);
+            return 0; /* this covers everything that the response shows */
         }
         const struct gs_context *context = cell != NULL ? gs_aggregate_context(cell->aggregate) : NULL;
         for (uint32_t j = 0; context != NULL && error == 0 && j < context->count; j++) {
@@ -94,20 +95,18 @@ uint32_t gs_elsewhere_regions(const struct gs_core *core) {
     return count_regions(core, NULL);
 }
 
-int gs_elsewhere_ask(struct gs_core *core, struct gs_update *update) {
+void gs_elsewhere_ask(struct gs_core *core, struct gs_update *update) {
     const gs_origin *self = &core->origins.self->origin;
     struct gs_stored_word word = {.asks = true, .origin = *self, .seq = gs_vector_seq(&core->log.stored, self)};
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < gs_relay_peer_count(core); i++) {
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
         struct gs_peer_state *peer = gs_relay_peer_at(core, i);
         if (peer->asked_seq < word.seq) {
             struct gs_buffer message = {0};
             gs_message_write_stored(&word, &message);
             peer->asked_seq = word.seq;
-            error = gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
+            gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
         }
     }
-    return error;
 }
 
 /* Returns NULL if enough regions have each of the events, although too few have all of them. */
@@ -146,7 +145,10 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
     if (count < command->request.write.stored_in && core->mono_ms < command->progress.write.until_mono_ms &&
         gs_confirmations_add(core, command, find_awaited(core, command), update)) {
         const bool needs_own = gs_vector_find(&command->wait.needed, &core->origins.self->origin) != NULL;
-        return needs_own ? gs_elsewhere_ask(core, update) : 0;
+        if (needs_own) {
+            gs_elsewhere_ask(core, update);
+        }
+        return 0;
     }
     if (count >= command->request.write.stored_in) {
         gs_peer_lease_check_response(core, command);
@@ -159,10 +161,11 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
                        (unsigned)count, count == 1 ? "region has the write" : "regions have the write",
                        (unsigned)command->request.write.stored_in);
     }
-    return gs_update_answer(update, command);
+    gs_update_answer(update, command);
+    return 0;
 }
 
-int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+void gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (command->kind == GS_COMMAND_WRITE) {
         uint32_t *wanted = &command->request.write.stored_in;
         const uint32_t regions = *wanted > 1 ? gs_elsewhere_regions(core) : 1;
@@ -170,7 +173,8 @@ int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struc
         gs_peer_lease_check_response(core, command);
     }
     if (command->kind != GS_COMMAND_WRITE || command->request.write.stored_in < 2 || command->error != 0) {
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return;
     }
     if (command->request.write.call != NULL && command->request.write.call->progress.declares_stored_in) {
         const uint64_t least =
@@ -190,7 +194,11 @@ int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struc
     command->wait.needed = (struct gs_vector){.heads = heads, .count = needed.count};
     command->wait.confirmation = NULL;
     gs_vector_close(&needed);
-    return heads != NULL ? retry(core, command, update) : gs_update_answer(update, command);
+    if (heads != NULL) {
+        retry(core, command, update);
+        return;
+    }
+    gs_update_answer(update, command);
 }
 
 int gs_elsewhere_step(struct gs_core *core, struct gs_update *update) {
@@ -204,37 +212,35 @@ void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update) {
     (void)gs_confirmations_retry(core, false, retry, update);
 }
 
-static int send_confirmation(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
+static void send_confirmation(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_stored_word word = {.origin = peer->wants.origin,
                                   .seq = gs_vector_seq(&core->log.stored, &peer->wants.origin)};
     if (peer->wants.seq == 0 || word.seq <= peer->wants.told) {
-        return 0;
+        return;
     }
     struct gs_buffer message = {0};
     gs_message_write_stored(&word, &message);
     peer->wants.told = word.seq;
     peer->wants.seq = word.seq >= peer->wants.seq ? 0 : peer->wants.seq;
-    return gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
+    gs_relay_send(core, peer, GS_LANE_CONTROL, &message, update);
 }
 
-int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
-                         struct gs_update *update) {
+void gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
+                          struct gs_update *update) {
     if (!word->asks) {
         peer->stored.origin = word->origin;
         peer->stored.seq = word->seq;
         core->waits->stored.news = true;
-        return 0;
+        return;
     }
     peer->wants.origin = word->origin;
     peer->wants.seq = word->seq;
     peer->wants.told = 0;
-    return send_confirmation(core, peer, update);
+    send_confirmation(core, peer, update);
 }
 
-int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < gs_relay_peer_count(core); i++) {
-        error = send_confirmation(core, gs_relay_peer_at(core, i), update);
+void gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update) {
+    for (uint32_t i = 0; i < gs_relay_peer_count(core); i++) {
+        send_confirmation(core, gs_relay_peer_at(core, i), update);
     }
-    return error;
 }

@@ -101,11 +101,8 @@ static void add_pool(struct search *search, struct counter *counter) {
     counter->others[counter->other_count++] = (struct source){.origin = keeper->origin, .rights = counter->pool};
 }
 
-static int add_sources(struct search *search, const struct gs_rights *rights, struct counter *counter) {
+static void add_sources(struct search *search, const struct gs_rights *rights, struct counter *counter) {
     counter->others = gs_arena_alloc(search->arena, (rights->count + 2) * sizeof *counter->others);
-    if (counter->others == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < rights->count; i++) {
         const struct gs_rights_holder *holder = &rights->holders[i];
         const struct gs_origin_state *origin =
@@ -127,10 +124,9 @@ static int add_sources(struct search *search, const struct gs_rights *rights, st
         add_pool(search, counter);
     }
     qsort(counter->others, counter->other_count, sizeof *counter->others, compare_sources);
-    return 0;
 }
 
-/* The counter as it is known from an earlier change, or new. NULL when out of memory. */
+/* The counter as it is known from an earlier change, or new. */
 static struct counter *obtain(struct search *search, struct gs_slice type, struct gs_slice id,
                               const struct gs_path *path) {
     uint8_t name[16];
@@ -140,38 +136,29 @@ static struct counter *obtain(struct search *search, struct gs_slice type, struc
         return counter;
     }
     counter = gs_arena_alloc(search->arena, sizeof *counter);
-    if (counter == NULL) {
-        return NULL;
-    }
     *counter = (struct counter){.type = type, .id = id, .path = *path};
     memcpy(counter->lacking.counter, name, sizeof name);
     counter->entry.key = gs_slice_make(counter->lacking.counter, sizeof name);
-    if (gs_table_insert(&search->counters, &counter->entry) != 0) {
-        return NULL;
-    }
+    gs_table_insert(&search->counters, &counter->entry);
     *(search->last != NULL ? &search->last->next : &search->first) = counter;
     search->last = counter;
     return counter;
 }
 
-static int add_change(struct search *search, const struct gs_event_change *on, const struct gs_change *change) {
+static void add_change(struct search *search, const struct gs_event_change *on, const struct gs_change *change) {
     bool makes = gs_op_has(change->kind, GS_OPS_CHANGES_SHARE);
     if (!makes && !gs_op_has(change->kind, GS_OPS_OFFERS_RIGHTS)) {
-        return 0;
+        return;
     }
     struct counter *counter = obtain(search, on->aggregate_type, on->aggregate_id, &change->path);
-    if (counter == NULL) {
-        return GS_ENOMEM;
-    }
     if (change->kind == GS_OP_GRANT_ONCE) {
         counter->granted = add(counter->granted, gs_change_gain(change));
-        return 0;
+        return;
     }
     counter->taken = add(counter->taken, makes ? -change->by : change->by);
     int64_t drawing = add(counter->taken, -counter->granted);
     counter->lacking.needed = counter->taken > counter->lacking.needed ? counter->taken : counter->lacking.needed;
     counter->needed_drawing = drawing > counter->needed_drawing ? drawing : counter->needed_drawing;
-    return 0;
 }
 
 struct visit {
@@ -182,12 +169,13 @@ struct visit {
 /* The counter at the path itself comes first, if there is one. */
 static int visit_rights(void *context, const struct gs_rights *rights) {
     const struct visit *visit = context;
-    int error =
-        rights->path.depth == visit->counter->path.depth ? add_sources(visit->search, rights, visit->counter) : 0;
-    return error != 0 ? error : 1;
+    if (rights->path.depth == visit->counter->path.depth) {
+        add_sources(visit->search, rights, visit->counter);
+    }
+    return 1;
 }
 
-/* Finds the current holders of the counter's rights. A new counter has none. Returns 0 or GS_ENOMEM. */
+/* Finds the current holders of the counter's rights. A new counter has none. */
 static int find_sources(struct search *search, struct counter *counter) {
     const struct gs_cell *cell = gs_cell_find(search->core, counter->type, counter->id);
     struct visit visit = {.search = search, .counter = counter};
@@ -246,14 +234,14 @@ static void count_own_grants(const struct gs_core *core, struct counter *counter
     counter->lacking.needed = decides || counter->needs_decision ? counter->needed_drawing : counter->lacking.needed;
 }
 
-/* What the events take from each counter, and who holds it. 0 or GS_ENOMEM. */
+/* What the events take from each counter, and who holds it. */
 static int find_counters(struct search *search, const struct gs_event *events, uint32_t count) {
     int error = 0;
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             const struct gs_event_change *on = &events[i].changes[j];
-            for (uint32_t k = 0; k < on->delta.count && error == 0; k++) {
-                error = add_change(search, on, &on->delta.changes[k]);
+            for (uint32_t k = 0; k < on->delta.count; k++) {
+                add_change(search, on, &on->delta.changes[k]);
             }
         }
     }
@@ -299,8 +287,8 @@ static int64_t count_missing(const struct gs_core *core, const struct counter *c
     return missing;
 }
 
-static int ask(struct gs_core *core, struct gs_command *command, const struct counter *counter,
-               struct gs_update *update) {
+static void ask(struct gs_core *core, struct gs_command *command, const struct counter *counter,
+                struct gs_update *update) {
     struct gs_rights_question question = {.asker = core->origins.self->origin,
                                           .type = counter->type,
                                           .id = counter->id,
@@ -309,9 +297,8 @@ static int ask(struct gs_core *core, struct gs_command *command, const struct co
     const struct gs_cell *cell =
         gs_cell_find(core, counter->type, counter->id); /* there is one if others hold rights */
     int64_t missing = count_missing(core, counter);
-    int error = 0;
     memcpy(question.names, counter->path.names, counter->path.depth * sizeof *question.names);
-    for (uint32_t i = 0; error == 0 && missing > 0 && i < counter->other_count; i++) {
+    for (uint32_t i = 0; missing > 0 && i < counter->other_count; i++) {
         const struct source *source = &counter->others[i];
         struct gs_peer_state *peer = find_peer(core, source->origin);
         if (peer == NULL) {
@@ -324,9 +311,8 @@ static int ask(struct gs_core *core, struct gs_command *command, const struct co
         missing -= question.by;
         gs_waits_note_holder(command, counter->type, counter->id, source->origin->region);
         gs_message_write_rights(&question, &message);
-        error = gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
+        gs_relay_ask(core, peer, GS_LANE_CONTROL, &message, update);
     }
-    return error;
 }
 
 /* Schedules a first event if this origin has none, because peers transfer rights only to known origins. */
@@ -337,16 +323,16 @@ static void announce_origin(struct gs_core *core) {
     }
 }
 
-static int ask_for_decision(struct gs_core *core, struct gs_command *command, const struct counter *counter,
-                            struct gs_update *update) {
+static void ask_for_decision(struct gs_core *core, struct gs_command *command, const struct counter *counter,
+                             struct gs_update *update) {
     if (!counter->keeper.draws) {
         gs_keepers_want(core);
     } else {
         gs_waits_note_holder(command, counter->type, counter->id, counter->keeper.origin->region);
     }
-    return is_agreeing(core, &counter->keeper) ? 0
-                                               : gs_follow_ask(core, counter->type, counter->id, &counter->keeper,
-                                                               command->progress.write.since_ms, update);
+    if (!is_agreeing(core, &counter->keeper)) {
+        gs_follow_ask(core, counter->type, counter->id, &counter->keeper, command->progress.write.since_ms, update);
+    }
 }
 
 /* Lists the counters that lack rights, and then those whose rights are here and must stay. */
@@ -397,37 +383,35 @@ static uint64_t find_shares_deadline(const struct search *search, const struct g
 }
 
 /* Asks for what is missing of each counter. */
-static int gather(const struct search *search, struct gs_command *command, struct gs_update *update) {
+static void gather(const struct search *search, struct gs_command *command, struct gs_update *update) {
     struct gs_core *core = search->core;
     bool asks = core->mono_ms >= command->progress.write.ask_mono_ms;
-    int error = 0;
-    for (const struct counter *at = search->first; asks && error == 0 && at != NULL; at = at->next) {
-        error = at->lacking.needed > at->held ? ask(core, command, at, update) : 0;
-        error = error == 0 && at->needs_decision ? ask_for_decision(core, command, at, update) : error;
+    for (const struct counter *at = search->first; asks && at != NULL; at = at->next) {
+        if (at->lacking.needed > at->held) {
+            ask(core, command, at, update);
+        }
+        if (at->needs_decision) {
+            ask_for_decision(core, command, at, update);
+        }
         if (lacks(at) && !is_agreeing(core, &at->keeper)) { /* otherwise it asks as soon as the members agree */
             command->progress.write.ask_mono_ms = core->mono_ms + GS_WAIT_RETRY_MS;
         }
     }
     announce_origin(core);
     list_lacking(search, command);
-    return error;
 }
 
-static int show(const struct gs_core *core, const struct counter *counter, struct gs_rights_shown *ret_shown) {
+static void show(const struct gs_core *core, const struct counter *counter, struct gs_rights_shown *ret_shown) {
     *ret_shown = (struct gs_rights_shown){0};
     for (uint32_t i = 0; i < counter->other_count && i < GS_RIGHTS_REGIONS_MAX; i++) {
         struct gs_buffer name = {0};
         gs_registry_write_name(core, &counter->others[i].origin->origin, &name);
-        if (name.failed != 0) {
-            return GS_ENOMEM;
-        }
         snprintf(ret_shown->regions[i].region, sizeof ret_shown->regions[i].region, "%.*s", (int)name.length,
                  (const char *)name.bytes);
         ret_shown->regions[i].rights = counter->others[i].rights;
         ret_shown->count++;
         gs_buffer_close(&name);
     }
-    return 0;
 }
 
 /* Why grants cannot be spent here. */
@@ -453,18 +437,15 @@ static void add_detail(const struct gs_rights_shown *shown, struct gs_problem *p
     }
 }
 
-/* Adds to the error who holds how many of the counter's rights. 0 or GS_ENOMEM. */
-static int explain(const struct gs_core *core, const struct counter *counter, struct gs_write_result *result) {
+/* Adds to the error who holds how many of the counter's rights. */
+static void explain(const struct gs_core *core, const struct counter *counter, struct gs_write_result *result) {
     add_pool_detail(counter, &result->problem);
     if (counter->other_count == 0) {
-        return 0;
+        return;
     }
     result->others = gs_arena_alloc(result->arena, sizeof *result->others);
-    int error = result->others != NULL ? show(core, counter, result->others) : GS_ENOMEM;
-    if (error == 0) {
-        add_detail(result->others, &result->problem);
-    }
-    return error;
+    show(core, counter, result->others);
+    add_detail(result->others, &result->problem);
 }
 
 /* The rehearsal's error replaces that of `rejected`. If both are the same, the text with this region's rights stays. */
@@ -481,8 +462,11 @@ static int adopt_error(struct search *search, struct gs_command *command, struct
         return 0;
     }
     struct counter *counter = obtain(search, trial->change->aggregate_type, trial->change->aggregate_id, &trial->path);
-    int error = counter != NULL ? find_sources(search, counter) : GS_ENOMEM;
-    return error != 0 ? error : explain(search->core, counter, result);
+    int error = find_sources(search, counter);
+    if (error == 0) {
+        explain(search->core, counter, result);
+    }
+    return error;
 }
 
 /* Returns GS_GATE_WAIT, GS_GATE_DONE or GS_ENOMEM. */
@@ -497,23 +481,26 @@ static int request_rights(struct gs_core *core, struct gs_command *command, uint
     }
     int outcome = GS_GATE_DONE;
     memcpy(search.counters.secret, core->cells.table.secret, sizeof search.counters.secret);
-    int error = gs_write_try(core, command, first, end, &arena, &trial);
-    if (error == 0 && trial.result.error != 0) {
+    gs_write_try(core, command, first, end, &arena, &trial);
+    int error = 0;
+    if (trial.result.error != 0) {
         error = adopt_error(&search, command, rejected, &trial);
-    } else if (error == 0) {
+    } else {
         error = find_counters(&search, trial.events, end - first);
         const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
         const uint64_t until_mono_ms = find_shares_deadline(&search, command, first, end);
         if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&
             command->progress.write.lacking != NULL && gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
-            error = gather(&search, command, update);
+            gather(&search, command, update);
             const uint64_t ask_mono_ms = command->progress.write.ask_mono_ms;
             const bool asks_first = ask_mono_ms > core->mono_ms && ask_mono_ms < until_mono_ms;
             outcome = gs_gate_wait(command, GS_WAIT_RIGHTS, asks_first ? ask_mono_ms : until_mono_ms);
         } else {
             rejected->is_unreachable = true;
             rejected->awaits_failover = command->wait_ms > 0 && gs_failover_is_expected(core);
-            error = worst != NULL ? explain(core, worst, rejected) : error;
+            if (worst != NULL) {
+                explain(core, worst, rejected);
+            }
         }
     }
     gs_table_close(&search.counters);
@@ -570,7 +557,7 @@ int gs_rights_await(struct gs_core *core, struct gs_command *command, uint32_t f
     const int outcome = request_rights(core, command, first, end, update);
     if (outcome == GS_GATE_WAIT && has_homes(command, first, end)) {
         /* Without priority, contending regions would take the homes away each time before the rights arrive. */
-        return gs_gate_unless(gs_homes_stand_in_line(core, command), outcome);
+        gs_homes_stand_in_line(core, command);
     }
     return outcome == GS_GATE_DONE && stops_asking(command, first, end) ? GS_GATE_PASS : outcome;
 }

@@ -114,7 +114,7 @@ static int write_transfer(struct gs_core *core, const struct gs_cell *cell, cons
                                      .op_count = 1};
     struct gs_write write = {
         .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
-    int error = number.failed != 0 ? GS_ENOMEM : gs_write_own(core, &write);
+    int error = gs_write_own(core, &write);
     gs_buffer_close(&number);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* the peer repeats its request */
 }
@@ -128,7 +128,8 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
         return 0;
     }
     if (cell->aggregate == NULL) { /* the peer repeats its request */
-        return gs_cold_ask(core, cell);
+        gs_cold_ask(core, cell);
+        return 0;
     }
     int error = 0;
     bool hands_over = false;

@@ -80,7 +80,7 @@ void gs_waits_add(struct gs_core *core, struct gs_command *command, struct gs_up
         wait->deadline_mono_ms = earlier(wait->deadline_mono_ms, earlier(timeout, core->mono_ms + GS_WAIT_RETRY_MS));
     }
     if (line == GS_LINE_REGIONS || line == GS_LINE_STORED || wait->reason == GS_WAIT_EXPIRY) {
-        (void)gs_update_wait(update, command); /* when out of memory, the next retry reports the wait */
+        gs_update_wait(update, command);
     }
     insert(core, command, false);
     gs_deadlines_watch(core, command);
@@ -172,7 +172,7 @@ void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int erro
     gs_waits_remove(core, command);
     gs_homes_note_write_finished(core); /* a borrowed home may have waited for the command */
     command->error = gs_command_abandon_error(command, error);
-    (void)gs_update_answer(update, command);
+    gs_update_answer(update, command);
 }
 
 void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update) {

@@ -81,7 +81,7 @@ void gs_waits_abandon(struct gs_core *core, struct gs_command *command, int erro
 void gs_waits_fail(struct gs_core *core, enum gs_line line, int error, struct gs_update *update);
 /* Rejects the commands that have no time left (deadlines.h). Returns 0. */
 int gs_waits_shed(struct gs_core *core, struct gs_update *update);
-/* Returns the record of what a request awaits, or NULL if the command has no timing or memory is lacking. */
+/* Returns the record of what a request awaits, or NULL if the command has no timing. */
 struct gs_awaited *gs_waits_awaited(struct gs_command *command);
 /* Records that the command waits for an aggregate's home or rights, which `region` holds. */
 void gs_waits_note_holder(struct gs_command *command, struct gs_slice type, struct gs_slice id, const char *region);
@@ -107,7 +107,7 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
  * the write (elsewhere.c). */
 /* Responds to a locally stored command, or makes it wait until the requested number of regions have stored its
  * writes. */
-int gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update);
+void gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Responds to the waiting writes that enough regions have stored, and with GS_ENOTSTORED to those that may wait no
  * longer. Call it in each step, before the effect of gs_waits_wake is reset. */
 int gs_elsewhere_step(struct gs_core *core, struct gs_update *update);
@@ -116,13 +116,13 @@ void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update);
 /* Returns the number of regions that can store a write, including this one. */
 uint32_t gs_elsewhere_regions(const struct gs_core *core);
 /* Asks each peer, unless it was asked already, to confirm when it has stored this node's events so far. */
-int gs_elsewhere_ask(struct gs_core *core, struct gs_update *update);
+void gs_elsewhere_ask(struct gs_core *core, struct gs_update *update);
 /* Handles a message in which a peer asks this node to confirm that events are on disk, or confirms that they are on the
  * peer's disk. */
-int gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
-                         struct gs_update *update);
+void gs_elsewhere_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_stored_word *word,
+                          struct gs_update *update);
 /* Confirms which events are on this node's disk to the peers that requested it. Call it after each commit. */
-int gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update);
+void gs_elsewhere_confirm(struct gs_core *core, struct gs_update *update);
 
 /* Schedules a retry of GS_LINE_REGIONS, because something has changed for which its commands may wait. */
 void gs_waits_wake(struct gs_core *core);

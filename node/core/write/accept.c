@@ -13,24 +13,17 @@
 
 #include <string.h>
 
-int gs_write_allocate_results(struct gs_command *command) {
+void gs_write_allocate_results(struct gs_command *command) {
     size_t size = command->request.write.count * sizeof *command->result.write.items;
     struct gs_write_result *results = gs_arena_alloc(&command->arena, size + 1);
-    if (results == NULL) {
-        return GS_ENOMEM;
-    }
     memset(results, 0, size);
     for (uint32_t i = 0; i < command->request.write.count; i++) {
         size_t changes_size = command->request.write.writes[i].change_count * sizeof(struct gs_change_result);
         results[i].arena = &command->arena;
         results[i].changes = gs_arena_alloc(&command->arena, changes_size + 1);
-        if (results[i].changes == NULL) {
-            return GS_ENOMEM;
-        }
         memset(results[i].changes, 0, changes_size);
     }
     command->result.write.items = results;
-    return 0;
 }
 
 int gs_write_own(struct gs_core *core, const struct gs_write *write) {
@@ -53,6 +46,7 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
         gs_arena_close(&arena);
         return error == GS_ENOMEM ? error : refused != 0 ? GS_EINVAL : GS_EBUSY;
     }
+    core->log.open.is_urgent = true;
     error = gs_write_apply(core, &prepared.event);
     gs_arena_close(&arena);
     return error;
@@ -73,5 +67,8 @@ int gs_write_apply(struct gs_core *core, const struct gs_event *event) {
             cell->warm->last_own_seq = event->seq;
         }
     }
-    return error != 0 ? error : gs_closing_apply(core, &core->origins.self->origin, event);
+    if (error == 0) {
+        gs_closing_apply(core, &core->origins.self->origin, event);
+    }
+    return error;
 }

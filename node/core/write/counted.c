@@ -24,13 +24,10 @@ static bool is_same(const struct gs_op *op, const struct gs_change *change, uint
     return gs_read_int(&reader) == gs_change_gain(change);
 }
 
-int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_arena *arena,
-                       struct gs_change_result *result) {
+void gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_arena *arena,
+                        struct gs_change_result *result) {
     const struct gs_op *ops = result->stored_ops;
     bool *skipped = gs_arena_alloc(arena, count * sizeof *skipped);
-    if (skipped == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < count; i++) {
         skipped[i] = ops[i].kind == GS_OP_INCREMENT_ONCE;
     }
@@ -57,29 +54,29 @@ int gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_a
         }
     }
     result->skipped = skipped;
-    return 0;
 }
 
-int gs_counted_report(const struct gs_core *core, const struct gs_write_change *change,
-                      const struct gs_aggregate *aggregate, const struct gs_delta *delta, struct gs_arena *arena,
-                      struct gs_change_result *result) {
+void gs_counted_report(const struct gs_core *core, const struct gs_write_change *change,
+                       const struct gs_aggregate *aggregate, const struct gs_delta *delta, struct gs_arena *arena,
+                       struct gs_change_result *result) {
     bool any = false;
     for (uint32_t i = 0; change->kind == GS_WRITE_OPS && i < change->op_count && !any; i++) {
         any = change->ops[i].kind == GS_OP_INCREMENT_ONCE;
     }
     if (!any) {
-        return 0;
+        return;
     }
     const struct gs_op *ops = NULL;
-    int error = gs_write_stored_ops(core, change, aggregate, arena, &ops);
+    gs_write_stored_ops(core, change, aggregate, arena, &ops);
     /* A stored path may borrow from the schema, which can change before the answer is written. */
-    struct gs_op *copy = error == 0 ? gs_arena_copy(arena, ops, change->op_count * sizeof *ops) : NULL;
-    for (uint32_t i = 0; copy != NULL && error == 0 && i < change->op_count; i++) {
-        error = ops[i].kind == GS_OP_INCREMENT_ONCE ? gs_path_copy(&ops[i].path, arena, &copy[i].path) : 0;
-    }
-    if (copy == NULL || error != 0) {
-        return GS_ENOMEM;
+    struct gs_op *copy = gs_arena_copy(arena, ops, change->op_count * sizeof *ops);
+    for (uint32_t i = 0; i < change->op_count; i++) {
+        if (ops[i].kind == GS_OP_INCREMENT_ONCE) {
+            gs_path_copy(&ops[i].path, arena, &copy[i].path);
+        }
     }
     result->stored_ops = copy;
-    return delta != NULL ? gs_counted_compare(change->op_count, delta, arena, result) : 0;
+    if (delta != NULL) {
+        gs_counted_compare(change->op_count, delta, arena, result);
+    }
 }

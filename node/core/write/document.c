@@ -26,20 +26,16 @@ struct expansion {
     bool has_changes; /* one of the operations so far may change a visible field */
 };
 
-static int append(struct expansion *expansion, const struct gs_op *op, uint32_t number) {
-    if (gs_arena_grow(expansion->arena, &expansion->ops, expansion->count, &expansion->op_capacity, 8, sizeof *op) !=
-            0 ||
-        gs_arena_grow(expansion->arena, &expansion->numbers, expansion->count, &expansion->number_capacity, 8,
-                      sizeof number) != 0) {
-        return GS_ENOMEM;
-    }
+static void append(struct expansion *expansion, const struct gs_op *op, uint32_t number) {
+    gs_arena_grow(expansion->arena, &expansion->ops, expansion->count, &expansion->op_capacity, 8, sizeof *op);
+    gs_arena_grow(expansion->arena, &expansion->numbers, expansion->count, &expansion->number_capacity, 8,
+                  sizeof number);
     expansion->ops[expansion->count] = *op;
     expansion->numbers[expansion->count++] = number;
     expansion->has_spent =
         expansion->has_spent || (op->kind == GS_OP_UNSET && (op->leaves_rights || op->path.depth == 0));
     expansion->has_changes = expansion->has_changes ||
                              (op->kind != GS_OP_REQUIRE && op->kind != GS_OP_EXPIRE && !gs_path_is_timer(&op->path));
-    return 0;
 }
 
 /* A `set` that fails anyway stays as it is, so that preparing the change reports the first error in the usual form. */
@@ -50,14 +46,17 @@ static int expand(struct expansion *expansion, const struct gs_op *set, uint32_t
     if (expansion->has_spent) { /* the preview would still show the removed bounded counters */
         const int error =
             gs_schema_store_document(schema, expansion->aggregate, expansion->arena, &stored.value, problem);
-        return error != 0 ? error : append(expansion, &stored, number);
+        if (error == 0) {
+            append(expansion, &stored, number);
+        }
+        return error;
     }
-    if (expansion->has_changes && !preview->has_failed &&
-        gs_ops_preview_advance(preview, expansion->aggregate, expansion->ops, expansion->count) != 0) {
-        return GS_ENOMEM;
+    if (expansion->has_changes && !preview->has_failed) {
+        gs_ops_preview_advance(preview, expansion->aggregate, expansion->ops, expansion->count);
     }
     if (preview->has_failed) {
-        return append(expansion, set, number);
+        append(expansion, set, number);
+        return 0;
     }
     const struct gs_aggregate *seen = preview->state != NULL ? preview->state : expansion->aggregate;
     const struct gs_op *ops = NULL;
@@ -69,14 +68,15 @@ static int expand(struct expansion *expansion, const struct gs_op *set, uint32_t
     }
     error = gs_document_resolve(schema, seen, stored.value, expansion->arena, &ops, &count, &cause);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : append(expansion, &stored, number);
+        append(expansion, &stored, number);
+        return 0;
     }
-    for (uint32_t i = 0; i < count && error == 0; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct gs_op op = ops[i];
         op.leaves_rights = op.leaves_rights || (op.kind == GS_OP_UNSET && gs_document_is_empty(set->value));
-        error = append(expansion, &op, number);
+        append(expansion, &op, number);
     }
-    return error;
+    return 0;
 }
 
 int gs_document_expand_sets(const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
@@ -94,7 +94,11 @@ int gs_document_expand_sets(const struct gs_aggregate *aggregate, const struct g
     int error = 0;
     for (uint32_t i = 0; i < *count && error == 0; i++) {
         const struct gs_op *op = &(*ops)[i];
-        error = gs_op_sets_document(op) ? expand(&expansion, op, i, problem) : append(&expansion, op, i);
+        if (gs_op_sets_document(op)) {
+            error = expand(&expansion, op, i, problem);
+        } else {
+            append(&expansion, op, i);
+        }
     }
     gs_aggregate_free(expansion.preview.state);
     if (error == 0) {

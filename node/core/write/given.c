@@ -39,17 +39,14 @@ static int unset_each(struct keeping *keeping, const struct gs_op *unset) {
     struct gs_buffer list = {0};
     struct gs_reader reader;
     gs_aggregate_names(keeping->seen, &unset->path, &list);
-    const void *copy = list.failed != 0 ? NULL : gs_arena_copy(keeping->arena, list.bytes, list.length);
-    gs_reader_init(&reader, copy, copy != NULL ? list.length : 0);
+    const void *copy = gs_arena_copy(keeping->arena, list.bytes, list.length);
+    gs_reader_init(&reader, copy, list.length);
     reader.nodes_left = UINT32_MAX;
     gs_buffer_close(&list);
-    int error = copy != NULL ? 0 : GS_ENOMEM;
-    for (uint32_t left = error == 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0 && error == 0; left--) {
+    int error = 0;
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && error == 0; left--) {
         struct gs_op op = *unset;
         struct gs_slice *names = gs_arena_alloc(keeping->arena, (unset->path.depth + 1) * sizeof *names);
-        if (names == NULL) {
-            return GS_ENOMEM;
-        }
         memcpy(names, unset->path.names, unset->path.depth * sizeof *names);
         names[op.path.depth++] = gs_read_str(&reader, SIZE_MAX);
         op.path.names = names;
@@ -67,9 +64,7 @@ static int add_op(struct keeping *keeping, const struct gs_op *op) {
     if (op->kind == GS_OP_UNSET && has_given_below(keeping, &op->path)) {
         return unset_each(keeping, op);
     }
-    if (gs_arena_grow(keeping->arena, &keeping->ops, keeping->count, &keeping->capacity, 8, sizeof *op) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(keeping->arena, &keeping->ops, keeping->count, &keeping->capacity, 8, sizeof *op);
     keeping->ops[keeping->count++] = *op;
     return 0;
 }

@@ -13,8 +13,8 @@ struct gs_ops_preview {
 
 /* Returns a preview for the event of `stamp`, in which this region holds all rights. It allocates nothing. */
 struct gs_ops_preview gs_ops_preview_begin(const struct gs_stamp *stamp);
-/* Applies those of the `count` operations that earlier calls have not applied. Returns 0 or GS_ENOMEM. */
-int gs_ops_preview_advance(struct gs_ops_preview *preview, const struct gs_aggregate *aggregate,
-                           const struct gs_op *ops, uint32_t count);
+/* Applies those of the `count` operations that earlier calls have not applied. */
+void gs_ops_preview_advance(struct gs_ops_preview *preview, const struct gs_aggregate *aggregate,
+                            const struct gs_op *ops, uint32_t count);
 
 #endif

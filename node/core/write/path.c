@@ -12,11 +12,11 @@
 #include "node/core/exchange/metering.h"
 #include "node/core/exchange/update.h"
 #include "node/core/forks/fork_import.h"
-#include "node/core/forks/merge.h"
-#include "node/core/forks/repeat.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
 #include "node/core/log/congestion.h"
+#include "node/core/lost/repeat.h"
+#include "node/core/merge/merge.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/rules/access.h"
 #include "node/core/rules/checks.h"
@@ -278,7 +278,8 @@ GATE(loaded) {
         return outcome;
     }
     command->progress.write.in_line = false;
-    return gs_write_open_results(core, command) != 0 ? gs_gate_reject(command, GS_ENOMEM) : GS_GATE_PASS;
+    gs_write_open_results(core, command);
+    return GS_GATE_PASS;
 }
 
 GATE(given_rejection) {
@@ -299,8 +300,8 @@ GATE(time_slice) {
     const bool may_yield =
         command->request.write.count > command->progress.write.next + 1 && !command->request.write.atomic;
     if (may_yield && !gs_time_slice_continues(&attempt->slice)) {
-        return gs_gate_unless(gs_homes_stand_in_line(core, command),
-                              gs_gate_wait(command, GS_WAIT_YIELD, core->mono_ms + 1));
+        gs_homes_stand_in_line(core, command);
+        return gs_gate_wait(command, GS_WAIT_YIELD, core->mono_ms + 1);
     }
     return GS_GATE_PASS;
 }
@@ -386,8 +387,8 @@ GATE(current_run) {
 /* The command continues in the next commit, and keeps its priority for homes. */
 static int await_capacity(struct gs_core *core, struct gs_command *command) {
     command->result.write.items = NULL;
-    const int error = gs_homes_stand_in_line(core, command);
-    return error != 0 ? gs_gate_reject(command, error) : gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX);
+    gs_homes_stand_in_line(core, command);
+    return gs_gate_wait(command, GS_WAIT_BACKLOG, UINT64_MAX);
 }
 
 static bool awaits_removal(const struct gs_command *command, const struct attempt *attempt) {
@@ -443,9 +444,7 @@ GATE(finish) {
 
 GATE(recorded_targets) {
     command->progress.write.is_retry = true;
-    if (gs_calls_discard(core, command) != 0) {
-        return gs_gate_reject(command, GS_ENOMEM);
-    }
+    gs_calls_discard(core, command);
     gs_new_id_choose(core, command);
     return GS_GATE_PASS;
 }
@@ -518,9 +517,12 @@ static int conclude(struct gs_core *core, struct gs_command *command, const stru
         outcome = error != 0 ? error : outcome;
     }
     if (outcome == GS_GATE_PASS || outcome == GS_GATE_DONE) {
-        return attempt->phase == ARRIVE
-                   ? gs_update_answer(attempt->update, command)
-                   : gs_group_answer(core, command, command->progress.write.group, attempt->update);
+        if (attempt->phase != ARRIVE) {
+            gs_group_answer(core, command, command->progress.write.group, attempt->update);
+            return 0;
+        }
+        gs_update_answer(attempt->update, command);
+        return 0;
     }
     if (outcome > 0 && (attempt->phase == REHEARSE || attempt->phase == APPLY)) {
         command->progress.write.next = attempt->phase == APPLY ? attempt->first : command->progress.write.next;
@@ -532,8 +534,8 @@ static int conclude(struct gs_core *core, struct gs_command *command, const stru
     }
     command->error = gs_command_abandon_error(command, outcome < 0 ? outcome : command->error);
     GS_ASSERT(command->error != 0);
-    const int error = gs_update_answer(attempt->update, command);
-    return outcome < 0 ? outcome : error;
+    gs_update_answer(attempt->update, command);
+    return outcome < 0 ? outcome : 0;
 }
 
 /* A key that cannot be looked up does not count as unused. */
@@ -599,7 +601,8 @@ void gs_write_begin(struct gs_core *core, struct gs_command *command) {
 
 int gs_write_submit(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     if (gs_write_order_rejects(command)) {
-        return gs_update_answer(update, command);
+        gs_update_answer(update, command);
+        return 0;
     }
     gs_write_begin(core, command);
     struct attempt attempt = {.update = update};

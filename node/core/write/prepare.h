@@ -24,7 +24,7 @@ struct gs_prepared {
 };
 
 /* Computes the ops of a change: the given ops, the difference to a document, or a deletion. Renamed fields get the
- * names under which the aggregate stores them. Returns 0, GS_ENOMEM, or the reason for a rejection. */
+ * names under which the aggregate stores them. Returns 0 or the reason for a rejection. */
 int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_aggregate *aggregate,
                          const struct gs_write_change *change, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count, struct gs_problem *problem);
@@ -34,8 +34,8 @@ static inline bool gs_op_sets_document(const struct gs_op *op) {
 static inline bool gs_document_is_empty(struct gs_slice document) {
     return document.length == 1 && document.bytes[0] == 0x80;
 }
-/* Computes the operations that turn the state `seen` into a client's document. `schema` may be NULL. Returns 0,
- * GS_ENOMEM, or the reason for a rejection. */
+/* Computes the operations that turn the state `seen` into a client's document. `schema` may be NULL. Returns 0 or the
+ * reason for a rejection. */
 int gs_document_resolve(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_slice document,
                         struct gs_arena *arena, const struct gs_op **ret_ops, uint32_t *ret_count,
                         struct gs_problem *problem);
@@ -45,13 +45,13 @@ int gs_document_expand_sets(const struct gs_aggregate *aggregate, const struct g
                             const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers,
                             struct gs_problem *problem);
 /* Adjusts the operations that turn the state `seen` into a client's document, so that they preserve each field to which
- * the schema gives an initial value. `schema` may be NULL. Returns 0 or GS_ENOMEM. */
+ * the schema gives an initial value. `schema` may be NULL. */
 int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
                         const struct gs_op **ops, uint32_t *count);
 /* Sets `*ret_ops` to the change's operations, with the paths of renamed fields translated to the names under which
- * `aggregate` stores them. The result borrows from the change and the schema. Returns 0 or GS_ENOMEM. */
-int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
-                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops);
+ * `aggregate` stores them. The result borrows from the change and the schema. */
+void gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
+                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops);
 /* Copies the change's `once` name, if any, to `stamp`, the metadata from which its delta is built. */
 void gs_write_stamp_name(const struct gs_core *core, const struct gs_write_change *change, struct gs_stamp *stamp);
 /* True if a change with the same `once` name was already applied to `aggregate`. The change is then neither validated
@@ -94,9 +94,9 @@ struct gs_write_trial {
     struct gs_path path;
 };
 /* Dry-runs the command's writes in [first, end) as if this region held all rights of their bounded counters, and
- * reports the outcome in `ret_trial`. The command's results do not change. Returns 0 or GS_ENOMEM. */
-int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, struct gs_arena *arena,
-                 struct gs_write_trial *ret_trial);
+ * reports the outcome in `ret_trial`. The command's results do not change. */
+void gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                  struct gs_arena *arena, struct gs_write_trial *ret_trial);
 /* Returns the struct that collects the outcome of the dry run in `scratch`, or NULL unless gs_write_try began that dry
  * run. */
 struct gs_write_trial *gs_scratch_trial(const struct gs_write_scratch *scratch);
@@ -105,8 +105,8 @@ const struct gs_aggregate *gs_scratch_aggregate(const struct gs_write_scratch *s
 struct gs_searches *gs_scratch_searches(struct gs_write_scratch *scratch);
 const struct gs_gains *gs_scratch_gains(const struct gs_write_scratch *scratch);
 /* Splits a write that is too large for one event: builds an event of about `bytes` encoded bytes from its first
- * operations that remove data. The event has no changes if all removals together are smaller. Returns 0, GS_ENOMEM, or
- * the error from resolving the operations. */
+ * operations that remove data. The event has no changes if all removals together are smaller. Returns 0 or the error
+ * from resolving the operations. */
 int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, size_t bytes, struct gs_arena *arena,
                           struct gs_event *ret_event);
 

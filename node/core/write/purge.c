@@ -41,7 +41,7 @@ void gs_write_add_purges(const struct gs_core *core, const struct gs_write *writ
         if (aggregate != NULL && write->changes[i].base == NULL &&
             gs_aggregate_wants_purge(aggregate, &changes[i].delta) && is_safe(core, aggregate)) {
             if (has_room(core, write, changes)) {
-                (void)gs_aggregate_add_purges(aggregate, arena, &changes[i].delta);
+                gs_aggregate_add_purges(aggregate, arena, &changes[i].delta);
             }
             return;
         }

@@ -10,8 +10,8 @@ struct gs_core;
 uint32_t gs_write_count_known(const struct gs_core *core, const struct gs_command *command, uint32_t *ret_first);
 /* Call before a wait, so that the rights transfers that the command requested do not fail its preconditions. */
 void gs_write_note_versions(const struct gs_core *core, struct gs_command *command);
-/* Provides empty results for the remaining writes. Returns 0 or GS_ENOMEM. */
-int gs_write_open_results(const struct gs_core *core, struct gs_command *command);
+/* Provides empty results for the remaining writes. */
+void gs_write_open_results(const struct gs_core *core, struct gs_command *command);
 /* Rehearses an atomic batch. Returns 0, GS_EBUSY if it needs an empty commit, or the error that one result now has. */
 int gs_write_validate_batch(struct gs_core *core, struct gs_command *command);
 /* Applies, replays or rejects one write, and raises `*group` to the commit that its result depends on. Returns 0,

@@ -31,31 +31,28 @@ static bool asks(const struct gs_write_change *change) {
     return !change->leaves_shares && change->base == NULL;
 }
 
-static int add(struct spending *spending, const struct gs_op *op) {
-    if (gs_arena_grow(spending->arena, &spending->ops, spending->count, &spending->capacity, 8, sizeof *op) != 0) {
-        return GS_ENOMEM;
-    }
+static void add(struct spending *spending, const struct gs_op *op) {
+    gs_arena_grow(spending->arena, &spending->ops, spending->count, &spending->capacity, 8, sizeof *op);
     spending->ops[spending->count++] = *op;
-    return 0;
 }
 
 struct gs_slice gs_spend_encode_amount(struct gs_arena *arena, int64_t amount) {
     struct gs_buffer number = {0};
     gs_write_int(&number, amount);
-    const void *bytes = number.failed == 0 ? gs_arena_copy(arena, number.bytes, number.length) : NULL;
+    const void *bytes = gs_arena_copy(arena, number.bytes, number.length);
     const struct gs_slice value = gs_slice_make(bytes, number.length);
     gs_buffer_close(&number);
     return value;
 }
 
-static int spend(struct spending *spending, const struct gs_rights *rights, int64_t held) {
+static void spend(struct spending *spending, const struct gs_rights *rights, int64_t held) {
     struct gs_op op = {.kind = GS_OP_INCREMENT, .value = gs_spend_encode_amount(spending->arena, -held)};
-    if (op.value.bytes == NULL || gs_path_copy(&rights->path, spending->arena, &op.path) != 0 ||
-        add(spending, &op) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_path_copy(&rights->path, spending->arena, &op.path);
+    add(spending, &op);
     struct gs_op unset = {.kind = GS_OP_UNSET, .path = op.path, .type = GS_TYPE_BOUNDED_COUNTER, .leaves_rights = true};
-    return spending->only_unset ? add(spending, &unset) : 0;
+    if (spending->only_unset) {
+        add(spending, &unset);
+    }
 }
 
 /* What this region is to spend of the counter. */
@@ -83,30 +80,31 @@ static int64_t find_share(struct spending *spending, const struct gs_rights *rig
 static int spend_counter(void *context, const struct gs_rights *rights) {
     struct spending *spending = context;
     int64_t held = rights->is_unset || !spending->only_unset ? find_share(spending, rights) : 0;
-    return held > 0 ? spend(spending, rights, held) : 0;
+    if (held > 0) {
+        spend(spending, rights, held);
+    }
+    return 0;
 }
 
-int gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change *change,
-                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
-                        uint32_t *ret_count) {
-    struct spending spending = {
-        .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .asks = asks(change)};
-    int error = gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
-    error = error != 0 ? error : add(&spending, &(struct gs_op){.kind = GS_OP_UNSET, .leaves_rights = true});
-    *ret_ops = spending.ops;
-    *ret_count = spending.count;
-    return error;
-}
-
-int gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,
+void gs_spend_delete_ops(const struct gs_core *core, const struct gs_write_change *change,
                          const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
                          uint32_t *ret_count) {
     struct spending spending = {
-        .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .only_unset = true};
-    int error = gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
+        .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .asks = asks(change)};
+    gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
+    add(&spending, &(struct gs_op){.kind = GS_OP_UNSET, .leaves_rights = true});
     *ret_ops = spending.ops;
     *ret_count = spending.count;
-    return error;
+}
+
+void gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_change *change,
+                          const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops,
+                          uint32_t *ret_count) {
+    struct spending spending = {
+        .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena, .only_unset = true};
+    gs_aggregate_visit_rights(aggregate, spend_counter, &spending);
+    *ret_ops = spending.ops;
+    *ret_count = spending.count;
 }
 
 /* True if one of the paths leads to what the other one names, or below it. */
@@ -173,7 +171,10 @@ static int drop_counter(void *context, const struct gs_rights *rights) {
     if (all && __builtin_sub_overflow(rights->value, rights->bound, &held)) {
         held = INT64_MAX;
     }
-    return follow_earlier(dropping, &rights->path, &held) && held > 0 ? spend(dropping->spending, rights, held) : 0;
+    if (follow_earlier(dropping, &rights->path, &held) && held > 0) {
+        spend(dropping->spending, rights, held);
+    }
+    return 0;
 }
 
 /* An increment creates the bounded counter that a schema declares. */
@@ -205,13 +206,11 @@ static bool is_repeated(const struct dropping *dropping) {
 }
 
 /* `preview` is NULL if the node made the ops. */
-static int drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate,
-                         struct gs_ops_preview *preview) {
+static void drop_counters(struct dropping dropping, const struct gs_aggregate *aggregate,
+                          struct gs_ops_preview *preview) {
     const struct gs_op *unset = &dropping.ops[dropping.index];
     if (preview != NULL && !preview->has_failed && needs_preview(&dropping, preview->stamp.schema)) {
-        if (gs_ops_preview_advance(preview, aggregate, dropping.spending->ops, dropping.spending->count) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_ops_preview_advance(preview, aggregate, dropping.spending->ops, dropping.spending->count);
         if (!preview->has_failed) {
             aggregate = preview->state;
             dropping.ops = unset;
@@ -219,8 +218,9 @@ static int drop_counters(struct dropping dropping, const struct gs_aggregate *ag
             dropping.index = 0;
         }
     }
-    return is_repeated(&dropping) ? 0
-                                  : gs_aggregate_visit_rights_below(aggregate, &unset->path, drop_counter, &dropping);
+    if (!is_repeated(&dropping)) {
+        gs_aggregate_visit_rights_below(aggregate, &unset->path, drop_counter, &dropping);
+    }
 }
 
 static bool takes_away(const struct gs_write_change *change, const struct gs_op *op) {
@@ -248,9 +248,9 @@ bool gs_spend_stop_asking(struct gs_write_change *change) {
     return asked;
 }
 
-int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
-                       const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
-                       const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers) {
+void gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write, const struct gs_write_change *change,
+                        const struct gs_aggregate *aggregate, const struct gs_stamp *stamp, struct gs_arena *arena,
+                        const struct gs_op **ops, uint32_t *count, const uint32_t **ret_numbers) {
     struct spending spending = {
         .core = core, .type = change->aggregate_type, .id = change->aggregate_id, .arena = arena};
     spending.asks = !write->internal && asks(change);
@@ -263,37 +263,34 @@ int gs_spend_unset_ops(const struct gs_core *core, const struct gs_write *write,
     }
     *ret_numbers = NULL;
     if (!any) {
-        return 0;
+        return;
     }
     struct gs_ops_preview preview = gs_ops_preview_begin(stamp);
     const bool is_from_client = change->kind == GS_WRITE_OPS && !write->internal;
     /* An unset relative to a base cannot remove the decrement before it, so gs_spend_tick spends those rights. */
     const bool spends = change->base == NULL;
-    int error = gs_drain_list_lenders(core, arena, &preview.stamp.takes_from, &preview.stamp.takes_count);
-    for (uint32_t i = 0; error == 0 && i < *count; i++) {
+    gs_drain_list_lenders(core, arena, &preview.stamp.takes_from, &preview.stamp.takes_count);
+    for (uint32_t i = 0; i < *count; i++) {
         struct gs_op op = (*ops)[i];
         if (takes_away(change, &op)) {
             bool forced = op.leaves_rights || change->kind == GS_WRITE_BACK || is_from_client;
             struct dropping dropping = {
                 .spending = &spending, .ops = *ops, .count = *count, .index = i, .forced = forced};
             op.leaves_rights = true;
-            error = spends ? drop_counters(dropping, aggregate, is_from_client ? &preview : NULL) : 0;
-        }
-        error = error != 0 ? error : add(&spending, &op);
-        for (; error == 0 && numbered < spending.count; numbered++) {
-            error = gs_arena_grow(arena, &numbers, numbered, &capacity, 8, sizeof *numbers);
-            if (error == 0) {
-                numbers[numbered] = i;
+            if (spends) {
+                drop_counters(dropping, aggregate, is_from_client ? &preview : NULL);
             }
+        }
+        add(&spending, &op);
+        for (; numbered < spending.count; numbered++) {
+            gs_arena_grow(arena, &numbers, numbered, &capacity, 8, sizeof *numbers);
+            numbers[numbered] = i;
         }
     }
     gs_aggregate_free(preview.state);
-    if (error == 0) {
-        *ops = spending.ops;
-        *count = spending.count;
-        *ret_numbers = numbers;
-    }
-    return error;
+    *ops = spending.ops;
+    *count = spending.count;
+    *ret_numbers = numbers;
 }
 
 static int is_there(void *context, const struct gs_rights *rights) {
@@ -315,41 +312,40 @@ static bool may_leave_rights(const struct gs_aggregate *aggregate, const struct 
     return false;
 }
 
-static int note(struct gs_core *core, struct gs_cell *cell) {
+static void note(struct gs_core *core, struct gs_cell *cell) {
     cell->leaves_rights = true;
     struct gs_spend_note *note = malloc(sizeof *note + gs_cell_type(cell).length + gs_cell_id(cell).length);
-    if (note == NULL) {
-        return GS_ENOMEM;
-    }
     *note = (struct gs_spend_note){
         .next = core->spend->notes, .type_length = gs_cell_type(cell).length, .id_length = gs_cell_id(cell).length};
     memcpy(note->bytes, gs_cell_type(cell).bytes, gs_cell_type(cell).length);
     memcpy(note->bytes + gs_cell_type(cell).length, gs_cell_id(cell).bytes, gs_cell_id(cell).length);
     core->spend->notes = note;
-    return 0;
 }
 
-int gs_spend_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
+void gs_spend_notice(struct gs_core *core, struct gs_cell *cell, const struct gs_delta *delta) {
     bool left = may_leave_rights(cell->aggregate, delta) && gs_aggregate_exists(cell->aggregate);
-    return left ? note(core, cell) : 0;
+    if (left) {
+        note(core, cell);
+    }
 }
 
-int gs_spend_restored(struct gs_core *core, struct gs_cell *cell) {
+void gs_spend_restored(struct gs_core *core, struct gs_cell *cell) {
     bool left =
         cell->aggregate != NULL ? gs_aggregate_visit_rights(cell->aggregate, is_there, NULL) != 0 : cell->leaves_rights;
-    return left ? note(core, cell) : 0;
+    if (left) {
+        note(core, cell);
+    }
 }
 
-int gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
-                          const struct gs_op **ret_ops, uint32_t *ret_count) {
+void gs_spend_leftover_ops(struct gs_core *core, const struct gs_cell *cell, struct gs_arena *arena,
+                           const struct gs_op **ret_ops, uint32_t *ret_count) {
     GS_ASSERT(cell->aggregate != NULL);
     struct spending spending = {
         .core = core, .type = gs_cell_type(cell), .id = gs_cell_id(cell), .arena = arena, .only_unset = true};
-    int error = gs_aggregate_visit_rights(cell->aggregate, spend_counter, &spending);
+    gs_aggregate_visit_rights(cell->aggregate, spend_counter, &spending);
     if (spending.left) {
         gs_keepers_note_unspent_pool(core);
     }
     *ret_ops = spending.ops;
     *ret_count = spending.count;
-    return error;
 }

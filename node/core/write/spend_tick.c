@@ -20,8 +20,9 @@ static int spend_of(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_arena arena = {0};
     const struct gs_op *ops = NULL;
     uint32_t count = 0;
-    int error = gs_spend_leftover_ops(core, cell, &arena, &ops, &count);
-    if (error == 0 && count > 0) {
+    gs_spend_leftover_ops(core, cell, &arena, &ops, &count);
+    int error = 0;
+    if (count > 0) {
         struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
                                          .aggregate_id = gs_cell_id(cell),
                                          .kind = GS_WRITE_BACK,
@@ -50,14 +51,12 @@ static int spend_if_left(struct gs_core *core, struct gs_cell *cell) {
     return error == GS_EINVAL ? 0 : error;
 }
 
-static int scan_all(struct gs_core *core) {
-    int error = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL && error == 0;
+static void scan_all(struct gs_core *core) {
+    for (struct gs_table_entry *entry = gs_table_next(&core->cells.table, NULL); entry != NULL;
          entry = gs_table_next(&core->cells.table, entry)) {
-        error = gs_spend_restored(core, (struct gs_cell *)entry);
+        gs_spend_restored(core, (struct gs_cell *)entry);
     }
-    core->spend->again = error != 0;
-    return error;
+    core->spend->again = false;
 }
 
 /* Frees the notes before `kept`. */
@@ -74,7 +73,10 @@ int gs_spend_tick(struct gs_core *core, struct gs_update *update) {
     if (!gs_writer_may(core, GS_WRITER_RIGHTS)) {
         return 0;
     }
-    int error = core->spend->again ? scan_all(core) : 0;
+    if (core->spend->again) {
+        scan_all(core);
+    }
+    int error = 0;
     for (int reads = 0; error == 0 && core->spend->notes != NULL && reads < READS_PER_TICK;) {
         struct gs_spend_note *note = core->spend->notes;
         struct gs_cell *cell = gs_cell_find(core, gs_slice_make(note->bytes, note->type_length),

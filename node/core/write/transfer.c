@@ -83,9 +83,6 @@ int gs_transfers_resolve(const struct gs_core *core, const struct gs_write_chang
         if (copies == NULL) {
             copies = gs_arena_copy(arena, change->ops, change->op_count * sizeof *copies);
         }
-        if (copies == NULL) {
-            return GS_ENOMEM;
-        }
         int error = resolve_target(core, &copies[i], change->prefix != NULL ? change->prefix : "", i, problem);
         if (error != 0) {
             return error;

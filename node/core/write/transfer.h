@@ -8,8 +8,8 @@
 struct gs_core;
 
 /* Sets `*ret_ops` to the change's operations, with the recipient of each transfer of rights resolved from a region name
- * to an origin. They are copied to the arena if there is a transfer. Returns 0, GS_ENOMEM, or GS_EINVAL with a problem
- * that points to the invalid `to`. */
+ * to an origin. They are copied to the arena if there is a transfer. Returns 0 or GS_EINVAL with a problem that points
+ * to the invalid `to`. */
 int gs_transfers_resolve(const struct gs_core *core, const struct gs_write_change *change, struct gs_arena *arena,
                          const struct gs_op **ret_ops, struct gs_problem *problem);
 /* Returns 0 if rights of a bounded counter can be transferred to the region now. Otherwise returns GS_EINVAL, with a

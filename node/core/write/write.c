@@ -39,19 +39,18 @@ static int fail_write(struct gs_write_result *result, int error) {
     return error;
 }
 
-/* Who is refused for what others wrote learns what is there, as the base of the next try. 0 or GS_ENOMEM. */
-static int tell_current(const struct gs_core *core, struct gs_command *command, const struct gs_write *write,
-                        struct gs_write_result *result) {
+/* Who is refused for what others wrote learns what is there, as the base of the next try. */
+static void tell_current(const struct gs_core *core, struct gs_command *command, const struct gs_write *write,
+                         struct gs_write_result *result) {
     const struct gs_cell *cell =
         write->change_count == 1 ? gs_cell_find(core, write->changes[0].aggregate_type, write->changes[0].aggregate_id)
                                  : NULL;
     if (!result->has_current_version || cell == NULL || cell->expired || !gs_aggregate_exists(cell->aggregate)) {
-        return 0;
+        return;
     }
     struct gs_view *view = gs_cell_tag(core, cell);
-    result->current_tag = view != NULL ? gs_arena_copy(&command->arena, view->tag.bytes, view->tag.length + 1) : NULL;
+    result->current_tag = gs_arena_copy(&command->arena, view->tag.bytes, view->tag.length + 1);
     gs_view_release(view);
-    return result->current_tag == NULL ? GS_ENOMEM : 0;
 }
 
 /* What a refusal or an earlier answer says of these aggregates may be lost until this group is stored; so may the event
@@ -66,19 +65,19 @@ static void wait_for_shown(const struct gs_core *core, const struct gs_write *wr
     }
 }
 
-/* The name of the result's origin; NULL when out of memory. */
+/* The name of the result's origin. */
 static char *name_region(const struct gs_core *core, const gs_origin *origin, struct gs_arena *arena) {
     GS_LOCAL_MEMORY(local, 128);
     struct gs_buffer name = {.memory = &local.memory};
     gs_registry_write_name(core, origin, &name);
     gs_buffer_byte(&name, '\0');
-    char *copy = name.failed == 0 ? gs_arena_copy(arena, name.bytes, name.length) : NULL;
+    char *copy = gs_arena_copy(arena, name.bytes, name.length);
     gs_buffer_close(&name);
     return copy;
 }
 
-static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_command *command,
-                       struct gs_change_result *ret_change) {
+static void fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_command *command,
+                        struct gs_change_result *ret_change) {
     struct gs_report report = {.core = core, .arena = &command->arena};
     ret_change->version = cell->version;
     ret_change->vector = gs_report_context(&report, gs_aggregate_context(cell->aggregate));
@@ -90,9 +89,6 @@ static int fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_com
     } else if (command->request.write.want_tags) {
         ret_change->view = gs_cell_tag(core, cell);
     }
-    bool wanted = command->request.write.want_views || command->request.write.want_tags;
-    bool complete = report.error == 0 && (!wanted || ret_change->view != NULL);
-    return complete ? 0 : GS_ENOMEM;
 }
 
 /* PUT of what is there already, DELETE of nothing: an answer, but no event. */
@@ -112,10 +108,7 @@ static int leave_unchanged(struct gs_core *core, struct gs_command *command, con
         if (cell->last_group > *group) {
             *group = cell->last_group;
         }
-        int error = fill_change(core, cell, command, &result->changes[i]);
-        if (error != 0) {
-            return fail_write(result, error);
-        }
+        fill_change(core, cell, command, &result->changes[i]);
     }
     return 0;
 }
@@ -212,9 +205,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
     result->seq = result->first_seq = known->seq;
     result->clock = known->clock;
     result->region = name_region(core, &known->origin, arena);
-    if (result->region == NULL || gs_merged_find_original(core, &result->first_origin, &result->first_seq) != 0) {
-        return fail_write(result, GS_ENOMEM);
-    }
+    gs_merged_find_original(core, &result->first_origin, &result->first_seq);
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
         struct gs_report report = {.core = core, .arena = arena};
@@ -224,10 +215,7 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
             result->changes[i].vector = gs_report_context(&report, gs_aggregate_context(cell->aggregate));
         }
         const struct gs_aggregate *aggregate = cell != NULL ? cell->aggregate : core->cells.empty;
-        if (report.error != 0 ||
-            gs_counted_report(core, &write->changes[i], aggregate, NULL, arena, &result->changes[i]) != 0) {
-            return fail_write(result, GS_ENOMEM);
-        }
+        gs_counted_report(core, &write->changes[i], aggregate, NULL, arena, &result->changes[i]);
     }
     return 0;
 }
@@ -253,18 +241,16 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
             return GS_ENOMEM;
         }
         result->changes[i].created = cell->expired || !gs_aggregate_exists(cell->aggregate);
-        int error = gs_counted_report(core, change, cell->aggregate, &event->changes[i].delta, &command->arena,
-                                      &result->changes[i]);
-        error = error != 0 ? error : gs_cell_apply(core, cell, event, &event->changes[i].delta);
-        if (error == 0 && change->base != NULL) {
-            error = gs_ledger_meet(core, cell, &event->changes[i].delta, true);
-        }
-        if (error == 0) {
-            error = fill_change(core, cell, command, &result->changes[i]);
-        }
+        gs_counted_report(core, change, cell->aggregate, &event->changes[i].delta, &command->arena,
+                          &result->changes[i]);
+        int error = gs_cell_apply(core, cell, event, &event->changes[i].delta);
         if (error != 0) {
             return error;
         }
+        if (change->base != NULL) {
+            gs_ledger_meet(core, cell, &event->changes[i].delta, true);
+        }
+        fill_change(core, cell, command, &result->changes[i]);
         cell->warm->last_own_seq = event->seq;
         versions[i] = cell->version;
     }
@@ -272,13 +258,11 @@ static int accept_write(struct gs_core *core, struct gs_command *command, const 
     result->seq = event->seq;
     result->clock = event->clock;
     result->region = name_region(core, &core->origins.self->origin, &command->arena);
-    if (result->region == NULL) {
-        return GS_ENOMEM;
+    gs_closing_apply(core, &core->origins.self->origin, event);
+    if (event->idempotency.present) {
+        gs_idempotency_add(core, event, &core->origins.self->origin, versions);
     }
-    if (gs_closing_apply(core, &core->origins.self->origin, event) != 0) {
-        return GS_ENOMEM;
-    }
-    return event->idempotency.present ? gs_idempotency_add(core, event, &core->origins.self->origin, versions) : 0;
+    return 0;
 }
 
 /* Remembers how a request was answered that has no event: `error`, or 0 if there was nothing to do. 0 or a failure of
@@ -316,8 +300,9 @@ static int remember_answer(struct gs_core *core, const struct gs_write *write, i
     if (failed == 0) {
         *group = core->log.open.number;
         failed = gs_write_apply(core, &prepared.event);
-        failed =
-            failed != 0 ? failed : gs_idempotency_add(core, &prepared.event, &core->origins.self->origin, &version);
+        if (failed == 0) {
+            gs_idempotency_add(core, &prepared.event, &core->origins.self->origin, &version);
+        }
     }
     gs_arena_close(&arena);
     gs_buffer_close(&detached);
@@ -397,31 +382,23 @@ int gs_write_record_rejection(struct gs_core *core, struct gs_command *command) 
     return error;
 }
 
-/* What the write asked of the state held before its first part went; the later ones must not be asked for it. 0 or
- * GS_ENOMEM. */
-static int waive_preconditions(struct gs_command *command, uint32_t index) {
+/* What the write asked of the state held before its first part went; the later ones must not be asked for it. */
+static void waive_preconditions(struct gs_command *command, uint32_t index) {
     struct gs_write *writes = gs_arena_copy(&command->arena, command->request.write.writes,
                                             command->request.write.count * sizeof *command->request.write.writes);
-    struct gs_write_change *changes = writes == NULL
-                                          ? NULL
-                                          : gs_arena_copy(&command->arena, writes[index].changes,
-                                                          writes[index].change_count * sizeof *writes[index].changes);
-    if (changes == NULL) {
-        return GS_ENOMEM;
-    }
+    struct gs_write_change *changes = gs_arena_copy(&command->arena, writes[index].changes,
+                                                    writes[index].change_count * sizeof *writes[index].changes);
     for (uint32_t i = 0; i < writes[index].change_count; i++) {
         changes[i].precondition = (struct gs_precondition){0};
     }
     writes[index].changes = changes;
     command->request.write.writes = writes;
-    return 0;
 }
 
 /* A write that takes away too much for one event. GS_EBUSY: the rest waits for the next group. */
 static int carry_out_parts(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group) {
-    int error = waive_preconditions(command, index);
-    error = error != 0 ? error
-                       : gs_write_parts(core, &command->request.write.writes[index], command->request.write.count == 1);
+    waive_preconditions(command, index);
+    int error = gs_write_parts(core, &command->request.write.writes[index], command->request.write.count == 1);
     if (error == GS_ETOOBIG && command->progress.write.in_parts) {
         error = 0; /* what is left fits */
     }
@@ -439,8 +416,11 @@ static int carry_out_parts(struct gs_core *core, struct gs_command *command, uin
     return 0;
 }
 
-static int note_claim(struct gs_core *core, const struct gs_command *command, const struct gs_write *write) {
-    return command->request.write.claims ? gs_loans_claim(core, write) : 0;
+static void note_claim(struct gs_core *core, const struct gs_command *command, const struct gs_write *write) {
+    const bool names_home = write->change_count == 1 && write->changes->home.length > 0;
+    if (command->request.write.claims || names_home) {
+        gs_loans_claim(core, write);
+    }
 }
 
 int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_t index, uint64_t *group) {
@@ -464,8 +444,10 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
     int error = gs_write_prepare(core, NULL, write, &arena, &prepared, result);
     if (error == 0 && !prepared.has_changes && write->change_count > 0) {
         /* A used name needs no home, so whether one has come here depends on timing. */
-        error = result->already_applied ? 0 : note_claim(core, command, write);
-        error = error != 0 ? error : leave_unchanged(core, command, write, result, group);
+        if (!result->already_applied) {
+            note_claim(core, command, write);
+        }
+        error = leave_unchanged(core, command, write, result, group);
         const bool records_key = write->idempotency.present && command->request.write.call == NULL;
         fatal =
             error == 0 && records_key ? remember_answer(core, write, 0, NULL, (struct gs_slice){0}, false, group) : 0;
@@ -478,12 +460,12 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
         }
         if (error == 0) {
             *group = core->log.open.number;
-            fatal = note_claim(core, command, write);
-            fatal = fatal != 0 ? fatal : accept_write(core, command, write, &prepared, result);
+            note_claim(core, command, write);
+            fatal = accept_write(core, command, write, &prepared, result);
         }
     }
     if (error != 0) {
-        error = tell_current(core, command, write, result) != 0 ? GS_ENOMEM : error;
+        tell_current(core, command, write, result);
         fail_write(result, error == GS_EBUSY ? GS_EOVERLOADED : error);
     }
     gs_arena_close(&arena);
@@ -566,9 +548,10 @@ static void pass_over_moves(const struct gs_core *core, struct gs_command *comma
     gs_write_note_versions(core, command);
 }
 
-int gs_write_open_results(const struct gs_core *core, struct gs_command *command) {
+void gs_write_open_results(const struct gs_core *core, struct gs_command *command) {
     if (command->result.write.items == NULL) {
-        return gs_write_allocate_results(command);
+        gs_write_allocate_results(command);
+        return;
     }
     for (uint32_t i = command->progress.write.next; i < command->request.write.count; i++) {
         command->result.write.items[i] =
@@ -577,7 +560,6 @@ int gs_write_open_results(const struct gs_core *core, struct gs_command *command
     if (command->progress.write.before != NULL) {
         pass_over_moves(core, command);
     }
-    return 0;
 }
 
 int gs_write_close_results(struct gs_core *core, struct gs_command *command) {
@@ -585,7 +567,7 @@ int gs_write_close_results(struct gs_core *core, struct gs_command *command) {
     for (uint32_t i = 0; i < command->request.write.count && error == 0; i++) {
         const struct gs_write_result *result = &command->result.write.items[i];
         if (result->at_home && result->seq == 0 && gs_homes_are_used(core)) {
-            error = gs_homes_look_at_unused(core, &command->request.write.writes[i]);
+            gs_homes_look_at_unused(core, &command->request.write.writes[i]);
         }
         if (result->at_home) {
             gs_loans_note_result(core, &command->request.write.writes[i], result->error);

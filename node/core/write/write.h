@@ -15,8 +15,8 @@ void gs_write_begin(struct gs_core *core, struct gs_command *command);
 int gs_write_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Executes as many queued writes as fit in the next group commit. */
 int gs_backlog_drain(struct gs_core *core, struct gs_update *update);
-/* Allocates empty results for all writes of the command. Returns 0 or GS_ENOMEM. */
-int gs_write_allocate_results(struct gs_command *command);
+/* Allocates empty results for all writes of the command. */
+void gs_write_allocate_results(struct gs_command *command);
 /* Executes a write that the node itself makes, which needs no response. Returns 0, GS_EBUSY if the node may not write
  * now (writers.h) or the next commit has no space for it, GS_EINVAL if the state does not allow it, or a fatal error.
  */

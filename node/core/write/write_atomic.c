@@ -76,39 +76,32 @@ struct gs_write_trial *gs_scratch_trial(const struct gs_write_scratch *scratch) 
     return scratch->trial;
 }
 
-static int catch_up(struct copy *copy) {
+static void catch_up(struct copy *copy) {
     if (copy->aggregate != NULL || copy->first == NULL) {
-        return 0;
+        return;
     }
     copy->aggregate = gs_aggregate_clone(copy->real, NULL);
-    return copy->aggregate != NULL ? gs_aggregate_apply(copy->aggregate, copy->first) : GS_ENOMEM;
+    gs_aggregate_apply(copy->aggregate, copy->first);
 }
 
-static int add_copies(struct gs_write_scratch *scratch, const struct gs_write *write, struct gs_arena *arena) {
+static void add_copies(struct gs_write_scratch *scratch, const struct gs_write *write, struct gs_arena *arena) {
     for (uint32_t i = 0; i < write->change_count; i++) {
         const struct gs_write_change *change = &write->changes[i];
         struct copy *copy = find_copy(scratch, change);
         if (copy != NULL) {
-            if (catch_up(copy) != 0) {
-                return GS_ENOMEM;
-            }
+            catch_up(copy);
             continue;
         }
         copy = gs_arena_alloc(arena, sizeof *copy);
-        if (copy == NULL) {
-            return GS_ENOMEM;
-        }
         const struct gs_cell *cell = gs_cell_find(scratch->core, change->aggregate_type, change->aggregate_id);
         *copy = (struct copy){.real = cell != NULL ? cell->aggregate : scratch->core->cells.empty,
                               .version = cell != NULL ? cell->version : 0};
         copy->entry.key = make_key(change, copy->key);
-        if (gs_table_insert(&scratch->copies, &copy->entry) != 0 ||
-            (gs_write_meets_expired(scratch->core, write, cell) &&
-             gs_write_after_expiry(scratch->core, copy->real, &copy->aggregate) != 0)) {
-            return GS_ENOMEM;
+        gs_table_insert(&scratch->copies, &copy->entry);
+        if (gs_write_meets_expired(scratch->core, write, cell)) {
+            gs_write_after_expiry(scratch->core, copy->real, &copy->aggregate);
         }
     }
-    return 0;
 }
 
 static void open_scratch(struct gs_write_scratch *scratch) {
@@ -128,30 +121,30 @@ static void close_scratch(struct gs_write_scratch *scratch) {
 /* Advances the core's clock and its count of events as the write would; the caller restores both. */
 static int rehearse_one(struct gs_core *core, struct gs_write_scratch *scratch, const struct gs_write *write,
                         struct gs_arena *arena, struct gs_event *ret_event, struct gs_write_result *result) {
-    int error = add_copies(scratch, write, arena);
+    add_copies(scratch, write, arena);
     struct gs_prepared prepared = {0};
-    if (error == 0) {
-        error = gs_write_prepare(core, scratch, write, arena, &prepared, result);
-    }
+    int error = gs_write_prepare(core, scratch, write, arena, &prepared, result);
     *ret_event = prepared.event;
     if (error != 0 || result->already_applied) {
         return error;
     }
-    for (uint32_t i = 0; error == 0 && i < write->change_count; i++) {
+    for (uint32_t i = 0; i < write->change_count; i++) {
         struct copy *copy = find_copy(scratch, &write->changes[i]);
         const struct gs_delta *delta = &prepared.event.changes[i].delta;
         copy->first = copy->aggregate == NULL ? delta : NULL;
-        error = copy->aggregate != NULL ? gs_aggregate_apply(copy->aggregate, delta) : 0;
+        if (copy->aggregate != NULL) {
+            gs_aggregate_apply(copy->aggregate, delta);
+        }
         copy->version++;
         const struct gs_rules *rules = gs_rules_find(core, write->changes[i].aggregate_type);
-        if (error == 0 && rules != NULL && rules->counts_gains) {
-            error = gs_gains_note(&scratch->gains, &rules->schema, copy->entry.key,
-                                  (struct gs_gain_source){write->event_type, write->actor}, delta);
+        if (rules != NULL && rules->counts_gains) {
+            gs_gains_note(&scratch->gains, &rules->schema, copy->entry.key,
+                          (struct gs_gain_source){write->event_type, write->actor}, delta);
         }
     }
     gs_clocks_note_own_event(core, prepared.event.clock);
     gs_group_reserve_dry_run(core);
-    return error;
+    return 0;
 }
 
 /* The rehearsal encodes the events, too: a batch that would be full counts as a refusal. */
@@ -196,14 +189,14 @@ int gs_write_rehearse(struct gs_core *core, struct gs_command *command, struct g
     return error;
 }
 
-int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end, struct gs_arena *arena,
-                 struct gs_write_trial *ret_trial) {
+void gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
+                  struct gs_arena *arena, struct gs_write_trial *ret_trial) {
     struct gs_write_trial trial = {.events = gs_arena_alloc(arena, (end - first) * sizeof *trial.events)};
     struct gs_write_scratch scratch = {.core = core, .trial = &trial};
     const uint32_t events_before = core->log.writer.count;
     const gs_hlc clock_before = gs_clocks_hlc(core);
     open_scratch(&scratch);
-    int error = trial.events != NULL ? 0 : GS_ENOMEM;
+    int error = 0;
     for (uint32_t i = first; error == 0 && i < end; i++) {
         trial.failed = i;
         trial.result = (struct gs_write_result){.changes = command->result.write.items[i].changes,
@@ -215,10 +208,6 @@ int gs_write_try(struct gs_core *core, struct gs_command *command, uint32_t firs
     gs_group_end_dry_run(core, events_before);
     gs_clocks_end_dry_run(core, clock_before);
     close_scratch(&scratch);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     trial.result.error = error;
     *ret_trial = trial;
-    return 0;
 }

@@ -46,9 +46,9 @@ struct awaited {
 /* 0, GS_EBUSY, GS_EINVAL, or a failure of the core. A home has every renewal, so it need not wait for its peers. */
 static int advance_one(struct gs_core *core, const struct gs_write *write, struct gs_cell *cell,
                        struct awaited *awaited) {
-    int error = gs_expiry_check(core, cell);
-    if (error != 0 || !is_undeleted(cell) || !gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) {
-        return error;
+    gs_expiry_check(core, cell);
+    if (!is_undeleted(cell) || !gs_home_is_here(core, gs_cell_type(cell), gs_cell_id(cell))) {
+        return 0;
     }
     const bool needs_acks = gs_expiry_needs_acks(core, gs_cell_type(cell));
     const bool is_announced = !gs_aggregate_is_visible(cell->aggregate);
@@ -66,7 +66,7 @@ static int advance_one(struct gs_core *core, const struct gs_write *write, struc
         return 0;
     }
     struct gs_expiry expiry;
-    error = !needs_acks ? 0 : is_announced ? gs_expiry_acks_refresh(core) : gs_expiry_announce(core, cell);
+    const int error = !needs_acks ? 0 : is_announced ? gs_expiry_acks_refresh(core) : gs_expiry_announce(core, cell);
     if (error == 0 && (!needs_acks || (gs_expiry_find(cell, &expiry) && gs_expiry_is_owner(core, cell, &expiry) &&
                                        gs_expiry_is_acknowledged(core, cell)))) {
         return gs_expiry_delete(core, cell);
@@ -116,9 +116,9 @@ int gs_write_await_expiry(struct gs_core *core, struct gs_command *command, uint
     return error == 0 && awaited.others && core->mono_ms < progress->until_mono_ms ? GS_EBUSY : error;
 }
 
-int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
-                          struct gs_aggregate **ret_state) {
-    return gs_deletion_predict(aggregate, &core->origins.self->origin, ret_state);
+void gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
+                           struct gs_aggregate **ret_state) {
+    gs_deletion_predict(aggregate, &core->origins.self->origin, ret_state);
 }
 
 int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *result) {

@@ -30,17 +30,16 @@ bool gs_write_comes_too_early(const struct gs_core *core, const struct gs_cell *
                               const struct gs_event_change *change);
 /* Predicts the state of an expired aggregate after its deletion, and after the other regions have spent their rights of
  * its bounded counters. If it is deleted already, a change that is prepared against the prediction is valid for the
- * real state, because a region writes only its own part of a counter. The caller frees `*ret_state`. Returns 0 or
- * GS_ENOMEM. */
-int gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
-                          struct gs_aggregate **ret_state);
+ * real state, because a region writes only its own part of a counter. The caller frees `*ret_state`. */
+void gs_write_after_expiry(const struct gs_core *core, const struct gs_aggregate *aggregate,
+                           struct gs_aggregate **ret_state);
 /* Rejects an otherwise valid write with GS_EOVERLOADED and `awaits_removal`, if one of its changes has `awaits_expiry`.
  */
 int gs_write_check_reuse(const struct gs_write *write, struct gs_write_result *result);
 
-/* Rejects a delta that was prepared against such a prediction of `aggregate`, unless it only removes, or no region
- * will ever discard the rights. The new aggregate would show the old rights as part of its counters. Returns 0,
- * GS_ENOMEM, or GS_EBOUND with `problem`. */
+/* Rejects a delta that was prepared against such a prediction of `aggregate`, unless it only removes, or no region will
+ * ever discard the rights. The new aggregate would show the old rights as part of its counters. Returns 0 or GS_EBOUND
+ * with `problem`. */
 int gs_write_check_recreation(struct gs_core *core, const struct gs_aggregate *aggregate, const struct gs_delta *delta,
                               struct gs_problem *problem);
 /* The same for a visible aggregate, where only a write to a removed counter is rejected, with `awaits_removal`. */

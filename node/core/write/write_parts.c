@@ -10,7 +10,7 @@ enum {
     YIELD_BYTES = GS_EVENT_BYTES_MAX / 4 /* the part size that bounds the delay of other writes */
 };
 
-/* Returns the size of a delta without its removals, or SIZE_MAX when out of memory. */
+/* Returns the size of a delta without its removals, or SIZE_MAX if it cannot be encoded. */
 static size_t measure_additions(const struct gs_delta *delta) {
     struct gs_arena arena = {0};
     struct gs_origin_table table = {0};
@@ -18,14 +18,13 @@ static size_t measure_additions(const struct gs_delta *delta) {
     struct gs_delta brought = *delta;
     struct gs_change *changes = gs_arena_alloc(&arena, (delta->count + (size_t)1) * sizeof *changes);
     brought.count = 0;
-    for (uint32_t i = 0; changes != NULL && i < delta->count; i++) {
+    for (uint32_t i = 0; i < delta->count; i++) {
         if (delta->changes[i].kind != GS_OP_UNSET) {
             changes[brought.count++] = delta->changes[i];
         }
     }
     brought.changes = changes;
-    bool good = changes != NULL && gs_origin_table_intern(&table, &delta->origin) == 0 &&
-                gs_delta_encode(&brought, &table, &bytes) == 0;
+    bool good = gs_origin_table_intern(&table, &delta->origin) == 0 && gs_delta_encode(&brought, &table, &bytes) == 0;
     size_t length = good ? bytes.length : SIZE_MAX;
     gs_buffer_close(&bytes);
     gs_origin_table_close(&table);
@@ -46,17 +45,17 @@ bool gs_write_has_parts(const struct gs_event *event) {
 }
 
 /* Also applies the removals to the write's base states, so that the next part continues after them. */
-static int apply_to_bases(const struct gs_write *write, const struct gs_event *event) {
-    int error = 0;
-    for (uint32_t i = 0; i < event->change_count && error == 0; i++) {
-        for (uint32_t j = 0; j < write->change_count && error == 0; j++) {
+static void apply_to_bases(const struct gs_write *write, const struct gs_event *event) {
+    for (uint32_t i = 0; i < event->change_count; i++) {
+        for (uint32_t j = 0; j < write->change_count; j++) {
             const struct gs_write_change *change = &write->changes[j];
             bool same = gs_slice_compare(change->aggregate_type, event->changes[i].aggregate_type) == 0 &&
                         gs_slice_compare(change->aggregate_id, event->changes[i].aggregate_id) == 0;
-            error = same && change->base != NULL ? gs_aggregate_apply(change->base, &event->changes[i].delta) : 0;
+            if (same && change->base != NULL) {
+                gs_aggregate_apply(change->base, &event->changes[i].delta);
+            }
         }
     }
-    return error;
 }
 
 int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_wait) {
@@ -69,7 +68,9 @@ int gs_write_parts(struct gs_core *core, const struct gs_write *write, bool may_
         if (error == 0 && !last) {
             error = gs_group_add_event(core, &event);
             error = error != 0 ? error : gs_write_apply(core, &event);
-            error = error != 0 ? error : apply_to_bases(write, &event);
+            if (error == 0) {
+                apply_to_bases(write, &event);
+            }
         }
         gs_arena_close(&arena);
         if (last) {

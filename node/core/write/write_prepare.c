@@ -3,9 +3,9 @@
 #include "node/core/closing/closing.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
-#include "node/core/forks/lost_writes.h"
 #include "node/core/home/home.h"
 #include "node/core/home/loans.h"
+#include "node/core/merge/lost_writes.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
@@ -34,6 +34,7 @@
 #include "node/model/event_types.h"
 #include "node/model/import.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/expiry.h>
 #include <globalstate/once.h>
 #include <globalstate/timers.h>
@@ -133,11 +134,19 @@ static int check_new_name(const struct gs_write_change *change, const struct gs_
     return gs_problem_set(problem, GS_EINVAL, field, GS_DOT_NAME_REASON);
 }
 
-int gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
-                        const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops) {
+static int check_home(const struct gs_core *core, const struct gs_write_change *change, struct gs_problem *problem) {
+    char field[GS_PROBLEM_FIELD_MAX];
+    name_member(change->prefix, "home", field);
+    return gs_home_step_of(core, change->aggregate_type) == GS_HOME_OWNED
+               ? gs_transfer_admit(core, change->home, field, problem)
+               : gs_problem_set(problem, GS_EINVAL, field, "the type's schema does not have \"writes\":\"home\"");
+}
+
+void gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,
+                         const struct gs_aggregate *aggregate, struct gs_arena *arena, const struct gs_op **ret_ops) {
     const struct gs_rules *rules = change->kind == GS_WRITE_OPS ? gs_rules_find(core, change->aggregate_type) : NULL;
     *ret_ops = change->ops;
-    return gs_schema_store_ops(rules != NULL ? &rules->schema : NULL, aggregate, arena, ret_ops, change->op_count);
+    gs_schema_store_ops(rules != NULL ? &rules->schema : NULL, aggregate, arena, ret_ops, change->op_count);
 }
 
 /* The ops of a change: as given, or "unset everything". */
@@ -155,7 +164,8 @@ static int list_ops(const struct gs_core *core, const struct gs_aggregate *aggre
         return 0;
     }
     if (change->kind == GS_WRITE_DELETE && change->base == NULL) {
-        return gs_spend_delete_ops(core, change, aggregate, arena, ret_ops, ret_count);
+        gs_spend_delete_ops(core, change, aggregate, arena, ret_ops, ret_count);
+        return 0;
     }
     *ret_ops = &unset_root;
     *ret_count = 1;
@@ -170,9 +180,7 @@ static void name_field(const struct gs_op *ops, uint32_t count, struct gs_proble
     if (number < count) {
         gs_path_write(&ops[number].path, &path);
         gs_buffer_byte(&path, '\0');
-        if (path.failed == 0) {
-            snprintf(problem->field, sizeof problem->field, "%s", (const char *)path.bytes);
-        }
+        snprintf(problem->field, sizeof problem->field, "%s", (const char *)path.bytes);
         gs_buffer_close(&path);
     }
 }
@@ -242,12 +250,12 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
     stamp->adds_initial = false;
     stamp->takes_count = 0;
     /* Few writes need the rights of other origins. One that may overdraw would not report that it does. */
-    int error = stamp->overdraws ? gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count) : 0;
-    error = error != 0 ? error : gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
+    if (stamp->overdraws) {
+        gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count);
+    }
+    int error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
     if (error == GS_EBOUND && !stamp->overdraws) {
-        if (gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_drain_list_lenders(core, arena, &stamp->takes_from, &stamp->takes_count);
         if (stamp->takes_count > 0) {
             *problem = (struct gs_problem){0};
             error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
@@ -258,7 +266,7 @@ static int prepare_ops(const struct gs_core *core, const struct gs_write_change 
         stamp->draws = true;
         error = gs_aggregate_prepare(aggregate, ops, count, stamp, prefix, arena, ret_delta, problem);
         if (error == 0 && gs_loan_lender(core, change->aggregate_type, change->aggregate_id) != NULL) {
-            error = gs_loan_limit_draws(aggregate, ret_delta);
+            gs_loan_limit_draws(aggregate, ret_delta);
         }
     }
     struct gs_keeper keeper;
@@ -287,12 +295,11 @@ int gs_write_resolve_ops(const struct gs_core *core, const struct gs_write *writ
     }
     struct gs_write_change stored = *change;
     stored.leaves_shares = change->leaves_shares || write->internal;
-    int error =
-        change->kind == GS_WRITE_OPS ? gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count) : 0;
-    if (error == 0 && change->kind == GS_WRITE_OPS) {
-        error = gs_merges_resolve_ops(gs_merged_list(core), aggregate, arena, &stored.ops, stored.op_count);
+    if (change->kind == GS_WRITE_OPS) {
+        gs_schema_store_ops(schema, aggregate, arena, &stored.ops, stored.op_count);
+        gs_merges_resolve_ops(gs_merged_list(core), aggregate, arena, &stored.ops, stored.op_count);
     }
-    return error != 0 ? error : list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
+    return list_ops(core, aggregate, &stored, arena, ret_ops, ret_count, problem);
 }
 
 static bool has_client_ops(const struct gs_write *write, const struct gs_write_change *change) {
@@ -328,10 +335,8 @@ static const char *copy_name(const struct gs_write_change *change, struct gs_are
     uint8_t key[GS_CELL_KEY_MAX];
     const struct gs_slice name = gs_cell_key(change->aggregate_type, change->aggregate_id, key);
     char *copy = gs_arena_alloc(arena, name.length + 1);
-    if (copy != NULL) {
-        memcpy(copy, name.bytes, name.length);
-        copy[name.length] = '\0';
-    }
+    memcpy(copy, name.bytes, name.length);
+    copy[name.length] = '\0';
     return copy;
 }
 
@@ -347,6 +352,25 @@ static bool retains_expiry(const struct gs_core *core, const struct gs_write *wr
            gs_home_step_of(core, change->aggregate_type) != GS_HOME_OWNED;
 }
 
+/* The previous release cannot read a stated amount, and counts a converted number toward `maxGain`. */
+static int settle_amounts(const struct gs_core *core, const struct gs_write *write, const struct gs_rules *rules,
+                          struct gs_arena *arena, struct gs_delta *delta, struct gs_problem *problem) {
+    bool converts = false;
+    for (uint32_t i = 0; rules != NULL && rules->counts_gains && i < delta->count; i++) {
+        converts = converts || (gs_change_is_conversion(&delta->changes[i]) && !gs_is_admin_import(write->event_type));
+    }
+    gs_delta_state_first_amount(delta, arena);
+    if ((!converts && delta->attempt_count == 0) || gs_forms_may_write(core, GS_FORM_ANSWERS)) {
+        return 0;
+    }
+    if (converts) {
+        return gs_problem_set(problem, GS_EOLDREGION, NULL,
+                              "a register with maxGain can become a counter only after all regions are upgraded");
+    }
+    gs_delta_omit_amounts(delta, arena);
+    return 0;
+}
+
 int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *change,
                             const struct gs_write_target *target, struct gs_stamp *stamp,
                             struct gs_violations *violations, struct gs_delta *ret_delta,
@@ -356,6 +380,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     const struct gs_aggregate *aggregate = target->aggregate;
     gs_write_stamp_name(core, change, stamp);
     int error = check_new_name(change, target, &result->problem);
+    error = error != 0 || change->home.length == 0 ? error : check_home(core, change, &result->problem);
     error = error != 0 ? error : check_merged(core, change, target, &result->problem);
     error = error != 0 ? error : check_precondition(change, target, result);
     error = error != 0 ? error : gs_write_check_base(core, change, target, result);
@@ -377,7 +402,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     }
     const uint32_t expanded_count = count;
     if (error == 0) {
-        error = gs_spend_unset_ops(core, target->write, change, aggregate, stamp, arena, &ops, &count, &numbers);
+        gs_spend_unset_ops(core, target->write, change, aggregate, stamp, arena, &ops, &count, &numbers);
     }
     stamp->base = change->base;
     stamp->retains_expiry = error == 0 && retains_expiry(core, target->write, change, ops, count);
@@ -396,6 +421,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
         result->guard = error == GS_EGUARD ? find_guard(change, prefix, &result->problem) : NULL;
         error = error == GS_ETYPE && change->base != NULL ? refuse_merge(target->version, result) : error;
     }
+    error = error != 0 ? error : settle_amounts(core, target->write, rules, arena, ret_delta, &result->problem);
     if (error == 0 && target->write->limits != NULL) {
         error = gs_size_limit_admit(core, target->write, change, aggregate, ret_delta, result);
         error = error == GS_ETOOBIG ? gs_size_limit_excuse(core, target->write, change, aggregate, result) : error;
@@ -408,12 +434,12 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
     }
     if (error == 0 && rules != NULL) {
         const uint32_t earlier = violations->count;
-        error = gs_rules_judge(core, change, aggregate, ret_delta, target->rehearsed, violations);
+        gs_rules_judge(core, change, aggregate, ret_delta, target->rehearsed, violations);
         if (gs_is_admin_import(target->write->event_type)) {
             exempt_import(violations, earlier);
-            return error;
+            return 0;
         }
-        error = error != 0 ? error : gs_check_judge(core, change, target, ret_delta, violations, &result->problem);
+        error = gs_check_judge(core, change, target, ret_delta, violations, &result->problem);
         if (earlier == 0 && violations->count > 0) {
             result->violated = copy_name(change, result->arena);
         }
@@ -421,6 +447,7 @@ int gs_write_prepare_change(struct gs_core *core, const struct gs_write_change *
             !gs_check_accepts_runners_up(core, change, target, ret_delta, arena)) {
             stamp->records_attempts = false;
             error = prepare_ops(core, change, aggregate, ops, count, stamp, "", arena, ret_delta, &result->problem);
+            error = error != 0 ? error : settle_amounts(core, target->write, rules, arena, ret_delta, &result->problem);
         }
     }
     return error;
@@ -553,7 +580,7 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
     };
     struct gs_problem problem;
     uint32_t count = 0;
-    int error = changes == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; i < write->change_count && error == 0; i++) {
         const struct gs_write_change *change = &write->changes[i];
         struct gs_event_change part = {.aggregate_type = change->aggregate_type,
@@ -576,6 +603,7 @@ int gs_write_prepare_part(struct gs_core *core, const struct gs_write *write, si
             stamp.retains_expiry = retains_expiry(core, write, change, ops, op_count);
             error = gs_aggregate_prepare_part(aggregate, ops, op_count, &stamp, bytes / write->change_count, arena,
                                               &part.delta);
+            error = error != 0 ? error : settle_amounts(core, write, NULL, arena, &part.delta, &problem);
         }
         if (error == 0 && part.delta.count > 0) {
             changes[count++] = part;
@@ -603,9 +631,6 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
     }
     struct gs_event_change *changes = gs_arena_alloc(arena, (write->change_count + 1) * sizeof *changes);
     struct gs_cell **cells = gs_arena_alloc(arena, (write->change_count + 1) * sizeof *cells);
-    if (changes == NULL || cells == NULL) {
-        return gs_problem_set(&result->problem, GS_ENOMEM, "", "out of memory");
-    }
     struct gs_stamp stamp = {
         .origin = core->origins.self->origin,
         .seq = core->log.writer.first_seq + core->log.writer.count,
@@ -644,13 +669,13 @@ int gs_write_prepare(struct gs_core *core, struct gs_write_scratch *scratch, con
         struct gs_aggregate *spent = NULL;
         if (!write->internal && is_hidden(cells[i], &target) &&
             !gs_timers_write_precedes_expiry(core, write, cells[i])) {
-            error = gs_write_after_expiry(core, target.aggregate, &spent);
+            gs_write_after_expiry(core, target.aggregate, &spent);
             target.aggregate = spent;
         }
         if (change->kind == GS_WRITE_ERASE) {
             error = prepare_erasure(change, &stamp, &changes[i].delta, &result->problem);
             has_changes = has_changes || cells[i] == NULL || !cells[i]->erased;
-        } else if (error == 0) {
+        } else {
             error = gs_write_prepare_change(core, change, &target, &stamp, &violations, &changes[i].delta, result);
         }
         if (error == 0 && trial == NULL && !write->internal) { /* a trial assumes that other regions respond */

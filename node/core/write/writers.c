@@ -4,7 +4,7 @@
 #include "node/core/closing/failure.h"
 #include "node/core/closing/lease.h"
 #include "node/core/drain/drain.h"
-#include "node/core/forks/merge.h"
+#include "node/core/merge/merge.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/joining.h"
 #include "node/core/replica.h"

@@ -19,7 +19,7 @@ enum gs_obstacle {
     GS_OBSTACLE_JOINING = 1 << 7, /* The key or incarnation withholds its first event (peers/joining.h). */
     GS_OBSTACLE_DRAINED = 1 << 8,
     GS_OBSTACLE_FENCED = 1 << 9,
-    GS_OBSTACLE_MERGING = 1 << 10, /* The events that a suspension removed must come first (forks/merge.h). */
+    GS_OBSTACLE_MERGING = 1 << 10, /* The events that a suspension removed must come first (merge/merge.h). */
     GS_OBSTACLE_FAILED = 1 << 11   /* The region waits to return from a failure (closing/failure.h). */
 };
 

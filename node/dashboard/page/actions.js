@@ -1,7 +1,7 @@
 // @ts-check
 /** The stored actions with this node's counts of their calls, and the pending timers. */
 import { at, call, every, get, shard } from "./api.js";
-import { ask } from "./ask.js";
+import { InvalidInput, ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { ago, count, duration, number, time, timed } from "./format.js";
 import { aggregateLink, playerLink } from "./links.js";
@@ -64,14 +64,28 @@ function due(timer) {
     late < 0 ? `in ${duration(-late)}` : `${duration(late)} late`);
 }
 
+/** @param {Timer} timer */
+function deleteTimer(timer) {
+  const { aggregateType: type, aggregateId: id, key } = timer, where = { shard: shard.isRouter ? shardOf(id) : shard.index }, text = h("p");
+  const draw = () => show(text, `The action ${timer.action} will not run for ${type}/${id} at ${time(Number(timer.at))}. A rollback does not restore the timer.`);
+  draw();
+  return ask({
+    title: `Delete the timer ${key}?`, button: "Delete", danger: true,
+    text: [text, h("label", { class: "check" }, h("input", { type: "checkbox", name: "any" }), "Delete it even if it has been set again (for a repeating timer)")],
+    act: ({ form, options }) => call("DELETE", `/timers/${at(type, id)}/${encodeURIComponent(key)}${form.has("any") ? "" : `?at=${timer.at}`}`, undefined, { ...options, ...where }),
+    refresh: async () => {
+      const found = (await call("GET", `/timers?${new URLSearchParams({ type, id, limit: "1000" })}`, undefined, where)).items.find((/** @type {Timer} */ one) => one.key === key);
+      if (!found) throw new InvalidInput("The timer has fired, or was removed.");
+      timer = found;
+      draw();
+    },
+  });
+}
+
 /** @param {Timer} timer @param {() => void} refresh */
 function timerRow(timer, refresh) {
   const aggregate = at(timer.aggregateType, timer.aggregateId), name = `${timer.aggregateType}/${timer.aggregateId}`;
-  const remove = () => ask({
-    title: `Delete the timer ${timer.key}?`, button: "Delete", danger: true,
-    text: h("p", null, `The action ${timer.action} will not run for ${name}. The aggregate's home moves to this region. A rollback does not restore the timer.`),
-    act: ({ options }) => call("DELETE", `/timers/${aggregate}/${encodeURIComponent(timer.key)}`, undefined, { ...options, shard: shard.isRouter ? shardOf(timer.aggregateId) : shard.index }),
-  }).then((done) => { if (done) refresh(); });
+  const remove = () => deleteTimer(timer).then((done) => { if (done) refresh(); });
   return h("tr", { "data-key": `${name}/${timer.key}` },
     h("th", { scope: "row" }, h("a", { href: `#/state/${aggregate}` }, name)), h("td", { class: "wrap" }, timer.key), h("td", { class: "wrap" }, timer.action),
     h("td", null, due(timer)), h("td", null, timer.home ?? "–"), failureCount(timer.failures), lastError(timer.lastError),

@@ -10,6 +10,7 @@ import { ago, count, list, number, same, time } from "./format.js";
 import { homeOf } from "./home.js";
 import { linkerOf, playerLink } from "./links.js";
 import { follow, liveMark } from "./live.js";
+import { directory } from "./names.js";
 import { largeOf, read, readNow } from "./outline.js";
 import { readPair } from "./pair.js";
 import { isPlayerId, nameIn, playersOf } from "./players.js";
@@ -22,10 +23,11 @@ import { why } from "./why.js";
 
 /**
  * @typedef {import("./fields.js").Event} Event
- * @typedef {{type: string, id: string, now: any, types: Record<string, string>, events: Event[], gone: number,
+ * @typedef {{type: string, id: string, name: string, now: any, types: Record<string, string>, events: Event[], gone: number,
  *   next: string | null, ledger: any[], version: number | null, moment: number | null, shown: any, pinned: any,
  *   regions: string[] | null, pair: any[] | null, path: string | null, rows: number, live: boolean | null, note: string,
  *   internal: boolean, isFull: boolean, link: import("./links.js").Linker}} Look  `internal`: rights transfers are displayed
+ *   `name` is the indexed name, or else the ID
  *   `isFull`: the user has asked for earlier events, so all loaded ones are displayed and kept
  *   `version` and `moment` are what is looked at, null for now; `shown`, `pinned` and the `pair` of `regions` are states
  */
@@ -71,7 +73,7 @@ function preview(plan, look) {
 }
 
 /** @param {Look} look */
-const restore = (look) => rollBack({ title: `Roll back ${look.type} ${look.id} to ${momentOf(look.shown)}?`, button: "Roll back", describe: (plan) => preview(plan, look),
+const restore = (look) => rollBack({ title: `Roll back ${look.type} ${look.name} to ${momentOf(look.shown)}?`, button: "Roll back", describe: (plan) => preview(plan, look),
   path: `/state/${at(look.type, look.id)}/rollback`, goal: look.shown.at ? { to: look.shown.at } : { toVersion: look.shown.version } });
 
 /** Appends earlier events. @param {Look} look @param {AbortSignal} signal */
@@ -147,12 +149,13 @@ export async function aggregate(root, signal, parts) {
 async function existing(root, signal, [type = "", id = "", one, other, when]) {
   const path = `/state/${at(type, id)}`;
   /** @type {Look} */
-  const look = { type, id, now: null, types: {}, events: [], gone: 0, next: null, ledger: [], version: null, moment: null, shown: null, pinned: null,
+  const look = { type, id, name: id, now: null, types: {}, events: [], gone: 0, next: null, ledger: [], version: null, moment: null, shown: null, pinned: null,
     regions: one && other ? [one, other] : null, pair: null, path: history.state?.field ?? null, rows: ROWS, live: null, internal: false,
     isFull: false, link: linkerOf(signal, draw, `${type}/${id}`),
     note: may("events:read") ? "" : "The history requires a token with the scope events:read." };
-  const home = homeOf(type, id, path, signal, draw), entries = entriesOf(path, signal, draw, look.link), bans = bansOf(id, signal, draw);
+  const home = homeOf(look, path, signal, draw), entries = entriesOf(path, signal, draw, look.link), bans = bansOf(id, signal, draw);
   const pools = poolsOf(path, () => look.now, signal, draw), players = playersOf(type, id, signal);
+  const names = directory(signal), key = { aggregateType: type, aggregateId: id };
   let asked = 0, queue = Promise.resolve(), outcome = "";
 
   /** One at a time, and of those that wait the last: a slider asks faster than a node answers. @param {number | null} version @param {number | null} [moment] */
@@ -201,7 +204,7 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
       may("events:read") && name && h("span", { "data-key": "player" }, playerLink(name, isPlayerId(name) ? "Player" : `Player ${name}`)),
       may("audit:read") && h("a", { class: "quiet", href: `#/audit/${encodeURIComponent(`/state/${type}/${id}`)}` }, "Audit log"),
       may("audit:read") && actor && h("a", { class: "quiet", "data-key": "requests", href: `#/audit//${encodeURIComponent(actor)}` }, "Player's requests"),
-      counters.length > 0 && h("button", { "data-key": "grant", onclick: () => report(grant(look, counters), "The grant was applied.") }, "Grant …"),
+      counters.length > 0 && h("button", { "data-key": "grant", onclick: () => report(grant(look, counters, players.schema), "The grant was applied.") }, "Grant …"),
       bans.button(),
       writable && h("button", { "data-key": "delete", onclick: () => report(remove(look), "The aggregate was deleted.") }, "Delete …"),
       mayErase(look) && players.now && [h("button", { "data-key": "export", onclick: () => report(download(look, actor), "The export was downloaded.") }, "Export …"),
@@ -224,7 +227,8 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
     if (signal.aborted) return;
     const events = eventsOf(look);
     show(root,
-      h("header", { class: "top" }, h("h1", null, h("a", { href: `#/state/${encodeURIComponent(type)}`, class: "quiet" }, type), " ", id),
+      h("header", { class: "top" }, h("h1", null, h("a", { href: `#/state/${encodeURIComponent(type)}`, class: "quiet" }, type), " ", h("bdi", null, look.name)),
+        look.name !== id && h("code", { class: "quiet", "data-key": "id" }, id),
         h("p", { class: "quiet" }, liveMark(look.live), look.now.updatedAt && ` · version ${number(look.now.version)}, ${ago(look.now.updatedAt)}`, look.now.expiresAt && ` · expires at ${time(look.now.expiresAt)}`),
         h("p", { class: "outcome", role: "status" }, outcome), toolbar(events)),
       bans.show(),
@@ -240,6 +244,9 @@ async function existing(root, signal, [type = "", id = "", one, other, when]) {
   await follow({ aggregates: () => [{ type, id }], calmMs: () => (largeOf(look.now).length > 0 ? 1000 : 200) }, signal, async (live) => {
     look.live = live;
     await refresh(look, path, signal);
+    if (live === null) await names.learn(key);
+    if (players.schema) names.add({ ...key, state: look.now.state }, players.schema);
+    look.name = names.called(key) ?? id;
     await (live === null ? home.look() : home.hear(look.now));
     if (live === null && when) await travelTo(when);
     else if (look.version === null) await travel(null);

@@ -7,7 +7,8 @@ import { parse, stringify, time, violated } from "./format.js";
 const KEY = "globalstate-token";
 
 /** What a refusal says to a person. @param {number} status @param {any} problem @returns {string} */
-function plain(status, { code, home, detail, title, violations }) {
+function plain(status, { code, home, detail, field, title, violations }) {
+  if (field && /^(must|is|has|does|cannot) /.test(detail)) return `The value of "${field.replace(/^\//, "")}" ${detail}.`; // the field is the subject
   if (code === "rule_violated" && violations) return `Nothing was written, because the change violates the schema: ${violated(violations)}.`;
   if (code !== "home_unreachable" || !home) return detail ?? title ?? `The node responded with status ${status}.`;
   return `Nothing was written: the home region ${home.region} has been unreachable since ${home.heard ? time(home.heard) : "this node started"}. ` +
@@ -29,9 +30,9 @@ const noResponse = () => new Refused(0, { detail: "The node did not respond." })
 
 /** `#token=…` is kept for this tab, and leaves the address at once. */
 export function takeToken() {
-  const found = /[#&]token=([^&]+)/.exec(location.hash);
-  if (found?.[1]) {
-    sessionStorage.setItem(KEY, decodeURIComponent(found[1]));
+  const found = new URLSearchParams(location.hash.slice(1)).get("token");
+  if (found) {
+    sessionStorage.setItem(KEY, found);
     history.replaceState(null, "", location.pathname + location.search + "#/");
   }
 }
@@ -44,28 +45,25 @@ export function setToken(value) {
   else sessionStorage.removeItem(KEY);
 }
 
-/** What the token says of itself; the node is who decides. @returns {{sub?: string, scope?: string, exp?: number, aggregates?: unknown}} */
-export function claims() {
-  try {
-    const part = (token() ?? "").split(".")[1] ?? "";
-    const bytes = Uint8Array.from(atob(part.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
-    return JSON.parse(new TextDecoder().decode(bytes));
-  } catch {
-    return {};
-  }
-}
-
 /** The shard that requests name, which shard.js sets. `count` is 0 without shards. */
 export const shard = { index: 0, count: 0, isRouter: false };
 
 /** True where the node wants no tokens. */
 export const open = { value: false };
 
-/** @param {Scope} scope */
-export function may(scope) {
-  const scopes = (claims().scope ?? "").split(" ");
-  return open.value || scopes.includes(scope) || scopes.includes("admin");
+/** The node's response to GET /me. It is empty while nobody is signed in. @type {{subject?: string, scopes?: Scope[], aggregates?: string[]}} */
+export let me = {};
+
+/** Asks the node what the token may do. Any shard can respond. @param {AbortSignal} signal */
+export async function identify(signal) {
+  [me, open.value] = [{}, false];
+  const found = await call("GET", "/me", undefined, { signal, shard: null });
+  if (found.playerId) throw new Refused(401, { detail: "It is a player token. Staff need a scope of this API, with the prefix GS_JWKS_SCOPE_PREFIX in a token of an identity provider." });
+  [me, open.value] = [found, !token()];
 }
+
+/** @param {Scope} scope */
+export const may = (scope) => me.scopes?.includes(scope) ?? false;
 
 /**
  * Whether the token has the scope and, if it has aggregate patterns, one that matches. Only a wildcard matches the
@@ -73,16 +71,15 @@ export function may(scope) {
  * @param {Scope} scope @param {string} type
  */
 export function mayOn(scope, type, id = "*") {
-  const patterns = open.value ? undefined : claims().aggregates;
   const matches = (/** @type {string} */ pattern) => new RegExp(`^${pattern.replace(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`).test(`${type}/${id}`);
-  return may(scope) && (!Array.isArray(patterns) || patterns.some(matches));
+  return may(scope) && (me.aggregates?.some(matches) ?? true);
 }
 
 /** @param {string} type @param {string} id */
 export const mayWrite = (type, id) => mayOn("state:write", type, id);
 
 /** Whether the token has the scope and no aggregate patterns. @param {Scope} scope */
-export const mayOnAll = (scope) => may(scope) && (open.value || claims().aggregates === undefined);
+export const mayOnAll = (scope) => may(scope) && !me.aggregates;
 
 /** Decisions about the whole cluster require a token without aggregate patterns. */
 export const mayAdminister = () => mayOnAll("admin");
@@ -100,16 +97,17 @@ async function listen(body, hear) {
 
 /**
  * @param {string} method @param {string} path @param {unknown} [body]
- * @param {{signal?: AbortSignal | undefined, headers?: Record<string, string>, hear?: (data: any) => void, shard?: number}} [options]
- *   `hear` gets each server-sent event, until the answer ends; `shard` replaces the tab's shard
+ * @param {{signal?: AbortSignal | undefined, headers?: Record<string, string>, hear?: (data: any) => void, tagged?: (tag: string) => void, shard?: number | null}} [options]
+ *   `hear` gets each server-sent event, until the answer ends; `shard` replaces the tab's shard, and null names none
  * @returns {Promise<any>}  the JSON, or text where it is none; null for 204
  */
 export async function call(method, path, body, options = {}) {
   /** @type {Record<string, string>} */
   const headers = { ...options.headers };
   const bearer = token();
+  if (/[^ -~]/.test(bearer ?? "")) throw new Refused(401, { detail: "A token has no special characters." }); // fetch would throw
   if (bearer) headers["Authorization"] = `Bearer ${bearer}`;
-  if (shard.count > 0) headers["Shard"] = String(options.shard ?? shard.index);
+  if (shard.count > 0 && options.shard !== null) headers["Shard"] = String(options.shard ?? shard.index);
   if (method !== "GET") headers["Home"] = "borrow"; // a player's home must not stay in the operator's region
   if (body !== undefined) headers["Content-Type"] = "application/json";
   let answer, text;
@@ -122,6 +120,7 @@ export async function call(method, path, body, options = {}) {
     if (options.signal?.aborted) throw error;
     throw noResponse();
   }
+  if (answer.ok) options.tagged?.((answer.headers.get("Preview-Tag") ?? answer.headers.get("ETag") ?? "").replace(/^W\//, ""));
   const type = answer.headers.get("Content-Type") ?? "";
   if (options.hear && answer.body && type.includes("event-stream")) return listen(answer.body, options.hear);
   try {
@@ -137,6 +136,12 @@ export async function call(method, path, body, options = {}) {
 
 /** @param {string} path @param {AbortSignal} [signal] */
 export const get = (path, signal) => call("GET", path, undefined, { signal });
+
+/** Like `call`, for facts that a user confirms. `condition` has the header with which the write requires them. @param {Parameters<typeof call>} request */
+export async function preview(...[method, path, body, options]) {
+  let tag = "";
+  return { facts: await call(method, path, body, { ...options, tagged: (found) => { tag = found; } }), condition: { "If-Match": tag } };
+}
 
 /** The path of an aggregate. @param {string} type @param {string} id */
 export const at = (type, id) => `${encodeURIComponent(type)}/${encodeURIComponent(id)}`;
@@ -174,12 +179,12 @@ export async function every(ms, signal, step) {
 /**
  * Polls a slow resource beside a page, which does not wait for it. `value` is null until a response arrives, and while
  * the node refuses the request.
- * @param {string} path @param {number} ms @param {AbortSignal} signal @param {() => unknown} changed
+ * @param {string} path @param {number} ms @param {AbortSignal} signal @param {() => unknown} changed @param {number} [index]  of a shard
  */
-export function latest(path, ms, signal, changed) {
+export function latest(path, ms, signal, changed, index = shard.index) {
   const resource = { value: /** @type {any} */ (null) };
   every(ms, signal, async () => {
-    resource.value = await get(path, signal).catch(() => null);
+    resource.value = await call("GET", path, undefined, { signal, shard: index }).catch(() => null);
     changed();
   });
   return resource;

@@ -1,16 +1,37 @@
 // @ts-check
 /** This region's audit log. The page opens on changes, because most reads are the dashboard's own. */
-import { get } from "./api.js";
+import { call, get } from "./api.js";
 import { h, show } from "./dom.js";
-import { count, moment, time } from "./format.js";
+import { count, list, moment, time } from "./format.js";
 import { playerLink } from "./links.js";
 import { nameIn } from "./players.js";
+import { regionNames } from "./regions.js";
 
 const PAGE = 100, CHANGES = "write admin";
 /** The kinds of entries that each button asks for. @type {[string, string][]} */
 const VIEWS = [[CHANGES, "Changes"], ["admin", "Administration"], ["read", "Reads"], ["refusal", "Rejected"], ["", "All"]];
-/** The page of an aggregate asks this, and the node records it as administration. */
-const BAN_READ = "GET /subjects/{}/ban";
+/** Exports count as administration, and so do all reads with the scope admin in the entries of release 0.8. */
+const READ = /^(GET|HEAD) /;
+const AGGREGATE = /^\/state\/([\w.:-]{1,128}\/[\w.:-]{1,128})$/;
+
+/** Reads the entries of one aggregate. @param {{aggregateType: string, aggregateId: string}} key @param {Record<string, string>} filters @param {Parameters<typeof call>[3]} options */
+export const auditOf = (key, filters, options) => call("GET", `/audit?${new URLSearchParams({ aggregate: `${key.aggregateType}/${key.aggregateId}`, ...filters })}`, undefined, options);
+
+/** @param {{aggregateType: string, aggregateId: string}} key @param {import("./dom.js").Child} label */
+export const auditLink = (key, label) => h("a", { href: `#/audit/${encodeURIComponent(`/state/${key.aggregateType}/${key.aggregateId}`)}` }, label);
+
+/** @param {string} here */
+export function lackedRegions(here) {
+  const others = regionNames().filter((region) => region !== here);
+  return others.length > 0 && `This is the audit log of ${here}. It lacks the requests that ${list(others)} served, which only their dashboards show. `;
+}
+
+/** The route is omitted if the entry's path repeats it. @param {any} one */
+export const actionOf = (one) => (one.target && !one.target.startsWith("/state/") ? one.action.replace(/ \/\S*/, "")
+  : one.action.replace(/ \/state\/\{\}\/\{\}(?= |$)/, one.target ? "" : "$&").replaceAll("{}", "…"));
+
+/** @param {any} one */
+export const resultOf = (one) => h("span", { class: `state ${one.status < 400 ? "ok" : "away"}` }, one.status < 400 ? "succeeded" : one.code ?? String(one.status));
 
 /**
  * One page of entries of several kinds. The node filters by one kind at a time, but all kinds share one numbering, and
@@ -22,16 +43,15 @@ async function read(kinds, query, signal) {
   const reached = Math.max(...pages.map((page) => Number(page.next)));
   const all = pages.flatMap((page) => page.entries).filter((one) => one.number >= reached).sort((a, b) => b.number - a.number);
   const entries = all.slice(0, PAGE), next = all.length > PAGE ? entries.at(-1).number : reached;
-  return { entries: entries.filter((one) => kinds !== CHANGES || one.action !== BAN_READ), next: next > 0 ? String(next) : null };
+  return { entries: entries.filter((one) => kinds !== CHANGES || !READ.test(one.action)), next: next > 0 ? String(next) : null };
 }
 
 /** @param {any} one */
 const row = (one) => h("tr", { "data-key": one.number },
   h("td", { class: "nowrap" }, time(one.time)), h("th", { scope: "row" }, one.subject || h("span", { class: "quiet" }, "unauthenticated")),
-  h("td", { class: "wrap" }, one.target ? one.action.replace(/ \/\S*/, "") : one.action.replaceAll("{}", "…")),
+  h("td", { class: "wrap" }, actionOf(one)),
   h("td", { class: "value wrap" }, one.target ?? (one.count > 1 ? count(one.count, "request") : "")),
-  h("td", null, h("span", { class: `state ${one.status < 400 ? "ok" : "away"}` }, one.status < 400 ? "succeeded" : one.code ?? String(one.status))),
-  h("td", { class: "wrap" }, one.reason && h("bdi", null, one.reason)));
+  h("td", null, resultOf(one)), h("td", { class: "wrap" }, one.reason && h("bdi", null, one.reason)));
 
 /** @param {HTMLElement} root @param {AbortSignal} signal @param {string[]} parts  the path and the subject to filter by, if any */
 export async function audit(root, signal, [path = "", subject = ""]) {
@@ -44,7 +64,8 @@ export async function audit(root, signal, [path = "", subject = ""]) {
   /** @param {boolean} more */
   async function load(more) {
     const mine = ++asked, query = new URLSearchParams({ limit: String(PAGE) });
-    for (const [name, value] of Object.entries(wanted)) if (value) query.set(name, value);
+    const aggregate = AGGREGATE.exec(wanted.target)?.[1];
+    for (const [name, value] of Object.entries(aggregate ? { ...wanted, target: "", aggregate } : wanted)) if (value) query.set(name, value);
     if (more && next) query.set("cursor", next);
     const page = await read(kinds, query, signal);
     if (mine !== asked || signal.aborted) return;
@@ -58,7 +79,7 @@ export async function audit(root, signal, [path = "", subject = ""]) {
     show(root, h("header", { class: "top" }, h("h1", null, "Audit log"), h("p", { class: "quiet" }, "Requests to this region, newest first")),
       h("div", { class: "search" },
         h("label", null, "Subject", h("input", { type: "search", value: subject, oninput: typed("subject"), autocomplete: "off" })),
-        h("label", null, "Path prefix", h("input", { type: "search", value: path, oninput: typed("target"), placeholder: "/state/player/ada", autocomplete: "off" })),
+        h("label", null, "Aggregate or path prefix", h("input", { type: "search", value: path, oninput: typed("target"), placeholder: "/state/player/ada", autocomplete: "off" })),
         h("label", null, "From", h("input", { type: "datetime-local", onchange: typed("since", moment) })),
         h("label", null, "To", h("input", { type: "datetime-local", onchange: typed("until", moment) }))),
       h("div", { class: "buttons" }, VIEWS.map(([value, name]) => h("button", { "aria-pressed": String(value === kinds), onclick: () => { kinds = value; load(false); } }, name)),

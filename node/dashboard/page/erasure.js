@@ -7,7 +7,7 @@ import { count, time } from "./format.js";
 import { isPlayerId } from "./players.js";
 import { callAll, named, reachable } from "./shard.js";
 
-/** @typedef {{type: string, id: string}} Aggregate */
+/** @typedef {{type: string, id: string, name?: string}} Aggregate */
 
 const POLL_MS = 2000, LISTS = ["events", "conflicts", "violations", "audit", "parts"];
 
@@ -35,23 +35,26 @@ export async function readAll(path, options) {
 const wholePlayer = (player, verb) => player && mayAdminister() && h("p", null, `This covers one aggregate. To ${verb} the whole player, follow the link to the player's page.`);
 
 /** Saves one JSON file. @param {Aggregate} aggregate @param {string | null} player  the subject of its player */
-export const download = ({ type, id }, player) => ask({
-  title: `Export ${type} ${id}?`, button: "Download",
+export const download = ({ type, id, name = id }, player) => ask({
+  title: `Export ${type} ${name}?`, button: "Download",
   text: [h("p", null, "The file contains everything that this region has about the aggregate: its state, events, conflicts, violations and audit log entries."),
     wholePlayer(player, "export")],
   act: async ({ options }) => saveJson(`${type}-${id}.json`, JSON.stringify(await readAll(`/state/${at(type, id)}/export`, options), exact, 1)),
 });
 
+const wordFor = (/** @type {string} */ name) => (name.length > 32 ? "erase" : name);
+
 /** @param {Aggregate} aggregate @param {string | null} player  the subject of its player */
-export const erase = ({ type, id }, player) => ask({
-  title: `Erase ${type} ${id}?`, button: "Erase permanently", danger: true,
+export const erase = ({ type, id, name = id }, player) => ask({
+  title: `Erase ${type} ${name}?`, button: "Erase permanently", danger: true,
   text: [h("p", null, "Every region erases the aggregate's state and history, and rejects all later writes to this ID. An erasure cannot be undone."),
     h("p", { class: "warn" }, "The type, the ID and the reason are retained permanently, so do not put personal data into the reason."),
     isPlayerId(id) && h("p", { class: "warn" }, `The ID is a player ID. If this person signs up again, no ${type} can be created under it.`),
     wholePlayer(player, "erase"),
-    h("label", null, `Enter ${id} to confirm`, h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" }))],
+    name !== id && h("p", null, "Names need not be unique. The ID is ", h("code", null, id), "."),
+    h("label", null, `Enter ${wordFor(name)} to confirm`, h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" }))],
   act: async ({ reason, form, options }) => {
-    if (form.get("confirm") !== id) throw new InvalidInput(`Enter the ID ${id} to confirm the erasure.`);
+    if (![id, wordFor(name)].includes(String(form.get("confirm")))) throw new InvalidInput(`Enter ${wordFor(name)} to confirm the erasure.`);
     const path = `/state/${at(type, id)}/erase`, decision = await call("POST", path, { reason }, options);
     if (decision.needsAllShards) await callAll("POST", path, { reason }, options);
     return decision;

@@ -1,6 +1,7 @@
 // @ts-check
 /** One event: who caused it with which arguments, what it changed, and its undoing on all of its aggregates. */
-import { Refused, claims, may, open, shard } from "./api.js";
+import { Refused, get, may, mayOnAll, shard } from "./api.js";
+import { auditOf } from "./audit.js";
 import { differenceTable, notesOf } from "./differences.js";
 import { h, show } from "./dom.js";
 import { isMap, timersOf, titleOf, words } from "./fields.js";
@@ -21,7 +22,7 @@ import { signature } from "./why.js";
 const CHARACTERS = 4000;
 
 /** `POST /rollback` needs a token without aggregate patterns, and cancels few of the node's own events. @param {any} event */
-const mayUndo = (event) => may("state:write") && (open.value || claims().aggregates === undefined) &&
+const mayUndo = (event) => mayOnAll("state:write") &&
   (!event.eventType.startsWith("gs.") || ["gs.import", "gs.rollback"].includes(event.eventType));
 
 /** @param {any} plan @param {Names} names */
@@ -35,8 +36,23 @@ const report = ({ result, options }, names) => h("section", { class: "trouble", 
     warnings(result, names), h("p", null, "It changed these aggregates:"), some(result.aggregates, (/** @type {any} */ part) => [names.place(part), notesOf(part).map((note) => `, ${note}`)]),
     consequences(result.consequences, options, names)] : h("h2", null, "Nothing was left to cancel."));
 
-/** @param {any} event @param {import("./revision.js").Deployment | null} current @param {Linker} link @param {Names} names */
-function facts(event, current, link, names) {
+/**
+ * The audit entry with an event's reason has the event's actor and timestamp. Only the region that served the request has it.
+ * @param {any} event @param {{signal: AbortSignal, shard: number}} options @returns {Promise<Child>}
+ */
+async function readReason(event, options) {
+  const quiet = (/** @type {string} */ text) => h("span", { class: "quiet" }, text), region = event.region.split("~")[0];
+  const change = (event.changes ?? [event]).find((/** @type {any} */ one) => !one.aggregateType.startsWith("gs."));
+  if (event.eventType === "gs.rollback" && typeof event.data?.reason === "string") return h("bdi", null, event.data.reason);
+  if (!change || event.actor === "" || event.actor.startsWith("gs.") || nameIn(event.actor) !== null) return false;
+  if (!may("audit:read")) return quiet("Reasons require a token with the scope audit:read.");
+  if (region !== (await get("/health", options.signal)).region) return quiet(`If the request had a reason, the dashboard of ${region} shows it.`);
+  return auditOf(change, { subject: event.actor, since: event.timestamp, until: event.timestamp, hasReason: "true" }, options)
+    .then((page) => page.entries.length > 0 && h("bdi", null, page.entries[0].reason), (error) => quiet(`The audit log cannot be read: ${error.message}`));
+}
+
+/** @param {any} event @param {Child} reason @param {import("./revision.js").Deployment | null} current @param {Linker} link @param {Names} names */
+function facts(event, reason, current, link, names) {
   const { args, result, cancels, ...rest } = isMap(event.data) ? event.data : {}, { player, revision, ...metadata } = isMap(event.metadata) ? event.metadata : {};
   const isRollback = event.eventType === "gs.rollback" && Array.isArray(cancels), hasPlayer = isPlayerId(String(player));
   const value = (/** @type {unknown} */ one) => one !== undefined && h("span", { class: "value" }, rich(one, link, CHARACTERS));
@@ -45,7 +61,7 @@ function facts(event, current, link, names) {
   const rows = [
     ["Event type", titleOf(event)], ["ID", h("code", null, event.eventId)], ["Time", [time(event.timestamp), h("span", { class: "quiet" }, ` (${event.timestamp})`)]],
     ["Actor", actorLink(hasPlayer && nameIn(event.actor) === null ? { actor: event.actor } : event)], ["Player", hasPlayer && playerLink(player, names.of(player))],
-    ["Region", [h("i", { class: `dot hue-${hue(event.region)}` }), event.region, " · ", signature(event)]],
+    ["Reason", reason], ["Region", [h("i", { class: `dot hue-${hue(event.region)}` }), event.region, " · ", signature(event)]],
     ["Revision", typeof revision === "string" && [h("code", null, revision), current && h("span", { class: "quiet" }, current.revision === revision ? " (in force)" : ` (${current.revision} is in force now)`)]],
     ["Arguments", value(args)], ["Result", value(result)],
     ["Cancels", isRollback && some(cancels, (id) => eventLink(String(id), h("code", null, String(id))))],
@@ -67,7 +83,8 @@ export async function event(root, signal, id) {
   if (!found) throw new Refused(404, { detail: `This region's history has no event ${id} that the token covers. It may not have arrived yet, or retention may have removed it.` });
   const changes = found.changes ?? [found], link = linkerOf(signal, draw), names = directory(signal);
   const readState = async () => (await cancellations(found.timestamp, signal, index))(found);
-  let [undone] = await Promise.all([readState(), names.learn(found)]);
+  const [state, reason] = await Promise.all([readState(), readReason(found, { signal, shard: index }), names.learn(found)]);
+  let undone = state;
   /** @type {Awaited<ReturnType<typeof rollBack>>} */
   let outcome = null;
 
@@ -83,7 +100,7 @@ export async function event(root, signal, id) {
     show(root, h("header", { class: "top" }, h("h1", null, h("a", { href: "#/events", class: "quiet" }, "event"), " ", found.eventType),
       undone && h("p", { "data-key": "undone" }, h("span", { class: "state late" }, eventLink(undone.by, undone.isWhole ? "Canceled by a rollback" : "Canceled on some of its aggregates"))),
       mayUndo(found) && h("button", { class: "aside", "data-key": "undo", onclick: undo }, "Undo …")),
-    outcome && report(outcome, names), facts(found, current, link, names),
+    outcome && report(outcome, names), facts(found, reason, current, link, names),
     h("section", { class: "panel", "data-key": "changes" }, h("h2", null, "Changes"), table("Changes", ["Aggregate", "Version", "Operations"], changes.map((/** @type {any} */ one) => changeRow(one, names)), ["Version"])));
   }
   draw();

@@ -1,6 +1,7 @@
 // @ts-check
 /** Finds the aggregates of a player, and the players of aggregates that have a name in an indexed field. */
 import { get, may, mayOn } from "./api.js";
+import { nameOf } from "./fields.js";
 import { isId, namesOf, readExisting, readTypes } from "./lookup.js";
 import { OUTLINE } from "./outline.js";
 import { PREFIX, idOf, isPlayerId, nameIn, playersIn, rulesOf } from "./players.js";
@@ -12,7 +13,16 @@ import { getAll } from "./shard.js";
  * @typedef {{type: string, path: string, how: string}} Index
  */
 
-const LIMIT = 20, INDEXES = 40, PART = `outline=${OUTLINE}`;
+export const LIMIT = 20;
+const INDEXES = 40, PART = `outline=${OUTLINE}`;
+const NAME = /^(display|user|player|nick|screen|character|hero|account|profile|gamer)?[_-]?(name|nick|tag|handle|alias|call_?sign|login)$/i;
+
+/** Whether a field is called like a name. @param {string} path */
+export const isName = (path) => NAME.test(nameOf(path));
+
+/** An index compares bytes, so a name is also searched in its usual spellings. @param {string} text */
+const spellingsOf = (text, lower = text.toLowerCase()) => [...new Set([text, lower, text.toUpperCase(),
+  ...[/^./u, /(?<=^|[\s_-])./gu].map((first) => lower.replace(first, (letter) => letter.toUpperCase()))])];
 
 /** @param {any} item */
 export const keyOf = (item) => `${item.aggregateType}/${item.aggregateId}`;
@@ -37,14 +47,13 @@ async function gather(searches) {
   return { items: results.flatMap((one) => (one.status === "fulfilled" ? one.value : [])), error: failed?.status === "rejected" ? String(failed.reason.message) : "" };
 }
 
-/** The aggregates that have exactly this text in an indexed field, each with its player if it has one. @param {string} text @param {AbortSignal} signal */
-export async function findByName(text, signal) {
-  const schemas = await readSchemas(signal);
-  return gather(indexesOf(schemas).map(async (index) => (await having(index, text, signal)).map((item) => {
-    const { only } = playersIn(item.aggregateId, item.state, schemas.get(index.type).access), named = Object.values(item.state).filter((one) => isPlayerId(String(one)));
-    return { item, path: index.path, player: only ? nameIn(only) : named.length === 1 ? String(named[0]) : null };
-  })));
-}
+/** The aggregates that have this text in an indexed field, each with its player if it has one. @param {string} text @param {Schemas} schemas @param {AbortSignal} signal */
+export const findByName = (text, schemas, signal) => gather(indexesOf(schemas).flatMap((index) => (isName(index.path) ? spellingsOf(text) : [text]).map(async (spelling) =>
+  (await having(index, spelling, signal)).map((item) => {
+    const { access } = schemas.get(index.type), { only } = playersIn(item.aggregateId, item.state, access), named = Object.values(item.state).filter((one) => isPlayerId(String(one)));
+    const own = !access && isName(index.path) && named.length === 0 ? String(item.aggregateId) : null;
+    return { item, path: index.path, spelling, player: only ? nameIn(only) : named.length === 1 ? String(named[0]) : own };
+  }))));
 
 /**
  * No index leads from a player to all aggregates. The candidates have the player's ID or `sub` as their ID or in an

@@ -40,9 +40,9 @@ function sentence({ region, since }, cluster) {
 
 /**
  * Looks after an aggregate's home until `signal` ends it.
- * @param {string} type @param {string} id @param {string} path  of the aggregate @param {AbortSignal} signal @param {() => void} draw
+ * @param {{type: string, name: string}} aggregate @param {string} path  of the aggregate @param {AbortSignal} signal @param {() => void} draw
  */
-export function homeOf(type, id, path, signal, draw) {
+export function homeOf(aggregate, path, signal, draw) {
   /** @type {Home | null} */
   let home = null;
   /** @type {Cluster | null} */
@@ -66,9 +66,9 @@ export function homeOf(type, id, path, signal, draw) {
   const move = async (event) => {
     event.preventDefault();
     const region = String(new FormData(/** @type {HTMLFormElement} */ (event.target)).get("region"));
-    const done = await ask({ title: `Make ${region} the home of ${type} ${id}?`, button: "Transfer ownership",
-      text: [h("p", null, "Ownership moves from ", named(home?.region ?? "the current home"), " to ", named(region), ". The state does not change."),
-        h("p", { class: "quiet" }, "The next write in another region transfers ownership to that region.")],
+    const done = await ask({ title: `Make ${region} the home of ${aggregate.type} ${aggregate.name}?`, button: "Transfer ownership",
+      text: [h("p", null, "Ownership moves to ", named(region), " from the region that has it then. The state does not change."),
+        h("p", { class: "quiet" }, "A later write in another region can transfer ownership again.")],
       act: async ({ options }) => { home = await call("POST", `${path}/home`, { region }, options); transfers++; } });
     if (done) moved = region;
     draw();

@@ -1,6 +1,6 @@
 // @ts-check
 /**
- * Looks again when the node's WebSocket (docs/live.md) says that something has changed.
+ * Looks again when the node's WebSocket (docs/guides/live.md) says that something has changed.
  *
  * The stream is a bell: a round subscribes from now on, looks, and ends with the first change. So nothing falls between
  * two looks, and a region with 50,000 changes a second costs the page what one with a single change does.

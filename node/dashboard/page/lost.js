@@ -2,7 +2,7 @@
 /** The lost writes, and the dialogs that repeat or dismiss them. The node decides about each write. */
 import { call, mayAdminister } from "./api.js";
 import { ask } from "./ask.js";
-import { h } from "./dom.js";
+import { h, show } from "./dom.js";
 import { actorOf, timersOf, words } from "./fields.js";
 import { count, list, number, time, timed } from "./format.js";
 import { aggregateLink, shortId } from "./links.js";
@@ -59,19 +59,35 @@ export function lostWritesOf(signal, again) {
   /** The outcomes of the last dialog. @type {any[]} */
   let outcomes = [], isBusy = false;
 
-  /** Only a dialog for one write confirms it, and only if its preview has displayed the doubt. @param {"repeat" | "dismiss"} verb @param {Query} query */
+  /**
+   * Sends only the writes that the preview has chosen, one by one, because the list may have grown. Only a dialog for one
+   * write confirms it, and only if its preview has displayed the doubt.
+   * @param {"repeat" | "dismiss"} verb @param {Query} query
+   */
   async function open(verb, query) {
     if (isBusy) return;
     isBusy = true;
     again();
-    const { items, warning } = await settle(verb, { ...query, dryRun: "true" }, { signal }).finally(() => { isBusy = false; again(); });
+    const text = h("div", { class: "ask-text" });
+    let tag = "";
+    async function refresh() {
+      const found = await settle(verb, { ...query, dryRun: "true" }, { signal, tagged: (one) => { tag = one; } });
+      show(text, h("p", { class: "warn" }, found.warning ?? "These writes stay lost, and no region lists them any longer."),
+        groups(found.items).map((group) => h("div", null, h("h3", null, `${group.title} (${number(group.items.length)})`), some(group.items, line))));
+      return found.items;
+    }
+    const items = await refresh().finally(() => { isBusy = false; again(); });
     const confirms = "eventId" in query && items[0]?.outcome === "unconfirmed", name = verb === "repeat" ? "Repeat" : "Dismiss";
     const chosen = confirms ? 1 : items.filter((item) => ["repeated", "dismissed"].includes(item.outcome)).length;
     const most = chosen + items.filter((item) => item.outcome === "dependent").length;
-    await ask({ title: `${name} ${chosen < items.length ? `${number(chosen)}${most > chosen ? ` to ${number(most)}` : ""} of ` : ""}${count(items.length, "lost write")}?`, button: confirms ? "Confirm and repeat" : name, danger: confirms || verb === "dismiss",
-      text: [h("p", { class: "warn" }, warning ?? "These writes stay lost, and no region lists them any longer."),
-        groups(items).map((group) => h("div", null, h("h3", null, `${group.title} (${number(group.items.length)})`), some(group.items, line)))],
-      act: async ({ options }) => { outcomes = (await settle(verb, confirms ? { ...query, confirm: "true" } : query, options)).items; } });
+    await ask({ title: `${name} ${chosen < items.length ? `${number(chosen)}${most > chosen ? ` to ${number(most)}` : ""} of ` : ""}${count(items.length, "lost write")}?`, button: confirms ? "Confirm and repeat" : name, danger: confirms || verb === "dismiss", text, refresh,
+      act: async ({ options }) => {
+        outcomes = [];
+        for (const item of items) {
+          outcomes.push(...!confirms && ["unconfirmed", "rejected", "postponed"].includes(item.outcome) ? [item]
+            : (await settle(verb, { eventId: item.eventId, ...confirms && { confirm: "true" } }, confirms ? { headers: { ...options.headers, "If-Match": tag } } : options)).items);
+        }
+      } });
     again();
   }
   /** @param {Query} query @param {string} what */

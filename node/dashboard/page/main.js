@@ -1,7 +1,8 @@
 // @ts-check
 /** The frame: who is signed in, which page is shown, and what happens when one fails. */
-import { Refused, claims, get, may, open, setToken, shard, takeToken, token } from "./api.js";
+import { Refused, identify, may, me, open, setToken, shard, takeToken, token } from "./api.js";
 import { h, show } from "./dom.js";
+import { sentence } from "./problems.js";
 import { remember, readCluster } from "./regions.js";
 import { world } from "./world.js";
 import { now } from "./now.js";
@@ -11,6 +12,7 @@ import { rules } from "./rules.js";
 import { troubles } from "./troubles.js";
 import { sync } from "./sync.js";
 import { analytics } from "./analytics.js";
+import { closeDialog } from "./ask.js";
 import { audit } from "./audit.js";
 import { events } from "./events.js";
 import { players } from "./search.js";
@@ -67,7 +69,7 @@ function followsAggregate() {
 
 /** @param {Page | undefined} current */
 function frame(current) {
-  const who = claims().sub, pages = offered().filter((page) => page.scope === null || may(page.scope));
+  const who = me.subject, pages = offered().filter((page) => page.scope === null || may(page.scope));
   show(/** @type {HTMLElement} */ (document.getElementById("bar")),
     h("a", { class: "brand", href: "#/" }, "Global State"),
     h("span", { class: "here" }, health?.region ?? "…"),
@@ -82,6 +84,7 @@ function frame(current) {
 
 /** @param {string} [why] */
 function signIn(why) {
+  closeDialog();
   /** @param {SubmitEvent} event */
   const submit = (event) => {
     event.preventDefault();
@@ -110,7 +113,7 @@ function failed(error, of) {
   if (of.aborted) return;
   const signal = begin();
   if (error instanceof Refused && error.status === 401) {
-    signIn(`The node rejected this token. ${error.message}`);
+    signIn(token() ? `This token cannot sign in. ${sentence(error.message)}` : undefined);
     return;
   }
   if (error instanceof Refused && error.code === "standby") started = false;
@@ -144,26 +147,23 @@ async function route() {
   }
 }
 
+/** @returns {Promise<void>} */
 async function start() {
   const signal = begin();
   started = false;
   try {
+    const refusal = await identify(signal).catch((error) => error); // a standby refuses, but has a page
     health = await readHealth();
     if (health.role === "standby") {
       frame(undefined);
       await standBy(root, health, signal);
-      if (signal.aborted) return;
+      return signal.aborted ? undefined : start();
     }
-    if (!token()) open.value = await get("/cluster").then(() => true, () => false);
-    if (!token() && !open.value) {
-      frame(undefined);
-      signIn();
-      return;
-    }
+    if (refusal) throw refusal;
     if (may("sync:read")) remember(await readCluster(signal));
   } catch (error) {
     if (signal.aborted || followsAggregate()) return;
-    if (shard.isRouter && addressParts()[0] === "shards") return route(); // this page does not need the selected shard
+    if (me.scopes && shard.isRouter && addressParts()[0] === "shards") return route(); // this page does not need the selected shard
     frame(undefined);
     failed(error, signal);
     return;

@@ -2,8 +2,8 @@
 /** Displays players and their aggregates under indexed names. Players choose names freely, so a name never identifies one. */
 import { Refused } from "./api.js";
 import { h } from "./dom.js";
-import { nameOf, valueAt } from "./fields.js";
-import { keyOf, list, readSchemas } from "./holdings.js";
+import { valueAt } from "./fields.js";
+import { isName, keyOf, list, readSchemas } from "./holdings.js";
 import { aggregateLink, playerLink, shortId } from "./links.js";
 import { isId, namesOf, readExisting } from "./lookup.js";
 import { OUTLINE } from "./outline.js";
@@ -11,11 +11,10 @@ import { idOf, isPlayerId, nameIn, playersIn, rulesOf } from "./players.js";
 
 /** @typedef {{aggregateType: string, aggregateId: string}} Key @typedef {ReturnType<typeof directory>} Names */
 
-const NAME = /^(display|user|player|nick|screen|character|hero|account|profile|gamer)?[_-]?(name|nick|tag|handle|alias|call_?sign|login)$/i;
 const AGGREGATES = 300, SEARCHES = 20, CHARACTERS = 60;
 
 /** Other indexed texts, such as a country or a clan's name, do not name the aggregate. @param {any} schema */
-const namePaths = (schema) => Object.keys(schema?.fields ?? {}).filter((path) => schema.fields[path].index && NAME.test(nameOf(path)))
+const namePaths = (schema) => Object.keys(schema?.fields ?? {}).filter((path) => schema.fields[path].index && isName(path))
   .sort((a, b) => a.split("/").length - b.split("/").length);
 
 /** The names that one page or dialog has read. What the token cannot read keeps its ID. @param {AbortSignal} signal */
@@ -62,6 +61,7 @@ export function directory(signal = new AbortController().signal) {
   const label = (key, owner = ownerOf(key)) => [owner && [h("bdi", null, of(owner) ?? shortId(owner)), "’s "], title(key)];
   return {
     add, of, player, ownerOf, label,
+    called: (/** @type {Key} */ key) => known.get(keyOf(key))?.name,
     aggregate: (/** @type {Key} */ key) => aggregateLink(key, title(key)),
     place: (/** @type {Key} */ key) => aggregateLink(key, label(key)),
     /** Looks up the aggregates and players that occur in a response. @param {unknown} response */

@@ -41,7 +41,7 @@ function parts(sample, health) {
     ["Store", checks.store?.status, `${checks.store?.engine}; circuit breaker ${words[breaker("store")?.value ?? 0]}`],
     ["Redis", checks.cache?.status, checks.cache?.redis ? `circuit breaker ${words[breaker("redis")?.value ?? 0]}; ${duration(checks.cache.redis.roundTripMs / 1000)} round trip` : "not configured"],
     ["Peers", checks.gossip?.status, `${checks.gossip?.peersAlive} of ${checks.gossip?.peersConfigured} reachable`],
-    ["Clock", checks.clock?.status, `${duration(Math.abs(checks.clock?.aheadMs ?? 0) / 1000)} ${checks.clock?.aheadMs < 0 ? "behind" : "ahead of"} the peers`],
+    ["Clock", checks.clock?.status, !checks.clock?.aheadMs ? "no offset from the peers" : `${duration(Math.abs(checks.clock?.aheadMs ?? 0) / 1000)} ${checks.clock?.aheadMs < 0 ? "behind" : "ahead of"} the peers`],
     ["Live streams", checks.stream?.status, checks.stream?.status === "ok" ? "at /stream" : "disabled"],
     ["Disk", size && free / size < 0.05 ? "degraded" : "ok", size ? `${bytes(free)} free of ${bytes(size)}` : "–"]]);
   return h("section", { class: "panel" }, h("h2", null, "Components"), h("table", null, h("tbody", null, rows.map(([name, status, text]) =>

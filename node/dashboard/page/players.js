@@ -42,27 +42,27 @@ export function playersIn(id, state, access) {
 
 /** @param {string} type @param {string} id @param {AbortSignal} signal */
 export function playersOf(type, id, signal) {
-  /** @type {any} */
-  let access = null;
   let readAt = 0;
   /** @type {Map<string, string>} */
   const actors = new Map();
   return {
     /** Null until the schema has been read, so that no action uses a guess. @type {Players | null} */
     now: null,
+    /** @type {any} */
+    schema: null,
     /** @param {any} state @param {import("./fields.js").Event[]} events  newest first */
     async refresh(state, events) {
       if (Date.now() - readAt > REFRESH_MS) {
         try {
-          access = (await get(`/schema/${encodeURIComponent(type)}`, signal)).access;
+          this.schema = await get(`/schema/${encodeURIComponent(type)}`, signal);
         } catch (error) {
           if (!(error instanceof Refused)) throw error;
           if (![400, 403, 404, 422].includes(error.status)) return this.now; // the next refresh tries again
-          access = null;
+          this.schema = null;
         }
         readAt = Date.now();
       }
-      const { only } = (this.now = playersIn(id, state, access));
+      const { only } = (this.now = playersIn(id, state, this.schema?.access));
       if (only && !actors.has(only) && isPlayerId(only.slice(PREFIX.length)) && events.some((event) => event.actor.startsWith(PREFIX))) {
         const page = await get(`/events/${at(type, id)}?order=desc&limit=1&from=${events.at(-1)?.version}&actor=${only}`, signal).catch(() => null);
         actors.set(only, page?.events[0]?.actor ?? only);

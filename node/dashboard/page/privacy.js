@@ -1,8 +1,8 @@
 // @ts-check
 /** Exports and erases a whole player, and displays that erasure with the shared aggregates that it has not changed. */
-import { Refused, at, call, mayAdminister, shard } from "./api.js";
+import { Refused, at, call, mayAdminister, preview as read, shard } from "./api.js";
 import { InvalidInput, ask } from "./ask.js";
-import { h, saveJson } from "./dom.js";
+import { h, saveJson, show } from "./dom.js";
 import { exact, readAll } from "./erasure.js";
 import { count, time } from "./format.js";
 import { aggregateLink } from "./links.js";
@@ -65,17 +65,24 @@ export const exportPlayer = (name, id, title) => ask({
 
 /** Rejects if the node cannot give a complete preview. @param {string} name @param {string} title @param {AbortSignal} signal */
 export async function erasePlayer(name, title, signal) {
-  const preview = join(await getAll(pathOf(name, "erase"), signal)), own = preview.own.filter((/** @type {any} */ item) => item.status === "present");
-  return ask({
-    title: `Erase the player ${title}?`, button: "Erase permanently", danger: true,
-    text: [h("p", null, `Every region erases ${count(own.length, "aggregate")}, and hides the player in earlier events and requests. An erasure cannot be undone, and revokes no token.`),
+  const text = h("div", { class: "ask-text" });
+  /** @type {Awaited<ReturnType<typeof read>>[]} */
+  let previews = [];
+  async function refresh() {
+    previews = await Promise.all(reachable().map((index) => read("GET", pathOf(name, "erase"), undefined, { signal, shard: index })));
+    const preview = join(previews.map((one) => one.facts)), own = preview.own.filter((/** @type {any} */ item) => item.status === "present");
+    show(text, h("p", null, `Every region erases ${count(own.length, "aggregate")}, and hides the player in earlier events and requests. An erasure cannot be undone, and revokes no token.`),
       gapsOf(preview), listOf("Will be erased", own, plainName, (item) => (item.removal === "delete" ? " is deleted, so that the player can sign up again" : item.blocksSignUp && " cannot be created again, even after a new sign-up")),
       listOf("Shared, and will not be changed", preview.shared, plainName),
-      h("p", { class: "quiet" }, "These lists and the reason are retained permanently, so do not put personal data into the reason.")],
+      h("p", { class: "quiet" }, "These lists and the reason are retained permanently, so do not put personal data into the reason."));
+  }
+  await refresh();
+  return ask({
+    title: `Erase the player ${title}?`, button: "Erase permanently", danger: true, text, refresh,
     controls: h("label", null, "Enter “erase” to confirm", h("input", { name: "confirm", required: true, autocomplete: "off", spellcheck: "false" })),
     act: async ({ reason, form, options }) => {
       if (form.get("confirm") !== "erase") throw new InvalidInput("Enter the word “erase” to confirm the erasure.");
-      const result = join(await callAll("POST", pathOf(name, "erase"), { reason }, options));
+      const result = join(await callAll("POST", pathOf(name, "erase"), { reason }, options, previews));
       for (const item of result.wasSplit ? result.own : []) {
         if (item.removal === "erase") await callAll("POST", `/state/${at(item.aggregateType, item.aggregateId)}/erase`, { reason }, options);
       }

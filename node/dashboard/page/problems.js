@@ -2,6 +2,7 @@
 /** What is wrong now, since when, and the way out. */
 import { h } from "./dom.js";
 import { ago } from "./format.js";
+import { regionNames } from "./regions.js";
 
 /** Where a problem is ended, if this page can do that. @type {Record<string, [string, string]>} */
 const PLACES = {
@@ -9,8 +10,12 @@ const PLACES = {
   damaged: ["#/sync", "Verify and repair"], writes_lost: ["#/troubles", "View the lost writes"],
 };
 
+/** Capitalizes the node's text, unless it begins with a name. @param {string} text @param {string | null} [region] */
+export const sentence = (text, region) => text.replace(/^[a-z]+(?=[ ,:;] ?)/, (word) =>
+  (["globalstate", region, ...regionNames()].includes(word) ? word : word.charAt(0).toUpperCase() + word.slice(1)));
+
 /** @param {string} text */
-const sentence = (text) => (text.startsWith("globalstate") ? text : text.charAt(0).toUpperCase() + text.slice(1));
+export const fullSentence = (text) => sentence(text).replace(/\.?$/, ".");
 
 /** @typedef {{code: string, region: string | null, since: string, detail: string, remedy: string}} Condition */
 
@@ -20,14 +25,11 @@ export function problems(health) {
   return found.length > 0 && h("section", { class: "problems", "aria-label": "Health conditions" }, found.map((one) => {
     const place = PLACES[one.code];
     return h("article", { "data-key": `${one.code} ${one.region}` },
-      h("h2", null, one.region && !one.detail.includes(one.region) && `${one.region}: `, one.region && one.detail.indexOf(one.region) <= 0 ? one.detail : sentence(one.detail)),
-      h("p", null, sentence(one.remedy).replace(/\.?$/, ".")),
+      h("h2", null, one.region && !one.detail.includes(one.region) && `${one.region}: `, one.region && !one.detail.includes(one.region) ? one.detail : sentence(one.detail, one.region)),
+      h("p", null, fullSentence(one.remedy)),
       h("p", { class: "quiet" }, `${ago(one.since)} · ${one.code}`, place && location.hash !== place[0] && [" · ", h("a", { href: place[0] }, place[1])]));
   }));
 }
-
-/** The Cluster page states these conditions in its heading and its table. */
-const STATED = ["peer_lost", "region_unchecked"];
 
 /** @typedef {{code: string, regions: string[], detail: string, consequence: string, remedy: string}} Finding */
 
@@ -41,7 +43,7 @@ export function findings(health, diagnosis) {
   const found = new Map();
   const own = [...health.problems ?? [], ...health.notices ?? []].map((one) => ({ ...one, regions: [health.region], consequence: "" }));
   const reported = diagnosis?.findings ?? [], newer = own.filter((one) => !reported.some(({ code }) => code === one.code));
-  for (const one of [...newer, ...reported].filter(({ code }) => !STATED.includes(code))) {
+  for (const one of [...newer, ...reported].filter(({ code }) => code !== "region_unchecked")) { // the table of regions shows that
     const key = `${one.code} ${one.detail}`;
     found.set(key, { ...one, regions: [...found.get(key)?.regions ?? [], ...one.regions] });
   }
@@ -50,7 +52,7 @@ export function findings(health, diagnosis) {
     const place = PLACES[one.code];
     return h("details", { "data-key": key },
       h("summary", null, h("b", null, sentence(one.detail)), h("small", null, ` ${one.regions.join(", ")} · ${one.code}`)),
-      [one.consequence, one.remedy].filter(Boolean).map((text) => h("p", null, sentence(text).replace(/\.?$/, "."))),
+      [one.consequence, one.remedy].filter(Boolean).map((text) => h("p", null, fullSentence(text))),
       place && h("a", { href: place[0] }, place[1]));
   }));
 }

@@ -1,6 +1,6 @@
 // @ts-check
 /** What the node says of the cluster, and what that means in a sentence. */
-import { get } from "./api.js";
+import { call, shard } from "./api.js";
 import { count, duration, list } from "./format.js";
 
 /**
@@ -14,14 +14,19 @@ import { count, duration, list } from "./format.js";
  *   drains: Drain[], fenced: boolean, suspension: Suspension | null,
  *   origins: Record<string, string>, counters: Record<string, number>}} Cluster
  * @typedef {"ok" | "late" | "away" | "left"} Level
+ * @typedef {import("./problems.js").Condition} Condition
+ * @typedef {{level: Level, title: string, text: string, cause?: {detail: string, remedy: string} | undefined}} Verdict
  */
 
 const LATE_SECONDS = 3;
 
-/** @param {AbortSignal} signal @returns {Promise<Cluster>} */
-export async function readCluster(signal) {
+/** The health conditions of a region that lacks events. */
+const BEHIND = ["behind", "catching_up", "left_behind"];
+
+/** @param {AbortSignal} signal @param {number} [index]  of a shard @returns {Promise<Cluster>} */
+export async function readCluster(signal, index = shard.index) {
   /** @type {Cluster} */
-  const cluster = await get("/cluster", signal);
+  const cluster = await call("GET", "/cluster", undefined, { signal, shard: index });
   for (const peer of cluster.peers) peer.drain = cluster.drains.find((drain) => drain.region === peer.region);
   return cluster;
 }
@@ -51,7 +56,7 @@ export function hue(region) {
 
 /** @param {Peer} peer @returns {Level} */
 export function level(peer) {
-  if (peer.retired || peer.state === "left") return "left";
+  if (peer.retired || (peer.state === "left" && (peer.drain || peer.suspended))) return "left";
   if (peer.state !== "alive" || peer.reach === "none") return "away";
   return peer.lag.seconds > LATE_SECONDS ? "late" : "ok";
 }
@@ -66,8 +71,8 @@ export function describe(peer) {
   if (peer.suspended) return level(peer) === "away" || level(peer) === "left" ? "suspended" : "returning";
   if (peer.drain) return `${peer.drain.returning ? "returning" : "drained"}${peer.state === "alive" ? "" : ", not running"}`;
   switch (level(peer)) {
-    case "left": return peer.retired ? "retired" : "shut down";
-    case "away": return peer.silentMs === null ? "never connected" : `unreachable for ${duration(peer.silentMs / 1000)}`;
+    case "left": return "retired";
+    case "away": return peer.state === "left" ? "stopped" : peer.silentMs === null ? "never connected" : `unreachable for ${duration(peer.silentMs / 1000)}`;
     case "late": return `lagging by ${count(peer.lag.events, "event")}`;
     default: return peer.reach === "indirect" ? `reachable through ${peer.via}` : peer.reach === "oneWay" ? "one-way connection" : "up to date";
   }
@@ -84,11 +89,14 @@ function suspended({ region, state, heir }) {
     : { level: "away", title: `${region} is being suspended`, text: `Writes that need its homes or rights fail until ${heir} has taken them over.` };
 }
 
-/** The state of the world in one line, and what it means in another.
- * @param {Cluster} cluster @param {{code: string, region: string}[]} conditions  the `problems` of /health
+/** @param {string[]} regions @param {string} state */
+const are = (regions, state) => `${list(regions)} ${regions.length === 1 ? "is" : "are"} ${state}`;
+
+/** The state of replication in one line, and what it means in another.
+ * @param {Cluster} cluster @param {Condition[]} conditions  the `problems` of /health
  * @returns {{level: Level, title: string, text: string}} */
-export function verdict(cluster, conditions) {
-  const homes = conditions.filter((one) => one.code === "home_unreachable").map((one) => one.region);
+function replication(cluster, conditions) {
+  const homes = conditions.filter((one) => one.code === "home_unreachable").map((one) => one.region ?? "");
   const lockout = homes.length > 0 ? `Writes that need a home in ${list(homes)} fail, so their players are locked out. ` : "";
   const of = (/** @type {Level} */ wanted) => cluster.peers.filter((peer) => level(peer) === wanted);
   const away = of("away").filter((peer) => !peer.drain), late = of("late"), ok = of("ok");
@@ -101,7 +109,7 @@ export function verdict(cluster, conditions) {
   // A further failure matters more than the suspension.
   if (suspension && [...away.map((peer) => peer.region), ...homes].every((region) => region === suspension.region)) return suspended(suspension);
   if (away.length > 0) {
-    return { level: "away", title: `${list(away.map((peer) => peer.region))} ${away.length === 1 ? "is" : "are"} unreachable`,
+    return { level: "away", title: are(away.map((peer) => peer.region), away.every((peer) => peer.state === "left") ? "stopped" : "unreachable"),
       text: `${lockout}${list(here)} ${here.length > 1 ? "serve" : "serves"} reads, and writes that need no home or rights from an unreachable region. ` +
         "Writes from both sides merge automatically when the connection is restored" +
         (cluster.peers.filter((peer) => !peer.retired).length < 2 ? "." // a suspension needs three regions
@@ -111,13 +119,30 @@ export function verdict(cluster, conditions) {
     return { level: "away", title: `Homes in ${list(homes)} are unavailable`, text: `${lockout}Reads and other writes continue.` };
   }
   if (cluster.drains.length > 0) {
-    return { level: "late", title: `${list(cluster.drains.map((drain) => drain.region))} ${cluster.drains.length === 1 ? "is" : "are"} drained`,
+    return { level: "late", title: are(cluster.drains.map((drain) => drain.region), "drained"),
       text: cluster.drains.map(({ region, to, returning }) => `${region} rejects writes, and ${to} uses its homes and rights. ` +
         (returning ? "It returns when all regions are linked." : "A restart or globalstate drain --end brings it back.")).join(" ") };
   }
-  if (late.length > 0) {
-    return { level: "late", title: `${list(late.map((peer) => peer.region))} ${late.length === 1 ? "is" : "are"} catching up`, text: "" };
-  }
+  const behind = [...conditions.some((one) => BEHIND.includes(one.code)) ? [cluster.region] : [], ...late.map((peer) => peer.region)];
+  if (behind.length > 0) return { level: "late", title: are(behind, "catching up"), text: late.map((peer) => `${peer.region} is ${describe(peer)}.`).join(" ") };
   if (cluster.peers.length === 0) return { level: "ok", title: "One region", text: "This node has no peers." };
   return { level: "ok", title: `${here.length} regions are up to date`, text: "" };
+}
+
+/**
+ * The state of the worst region of one shard. `cause` is the health condition that explains it.
+ * @param {Cluster} cluster @param {{status: string, problems?: Condition[]}} health
+ * @param {{regions: {region: string, status: string}[], findings: import("./problems.js").Finding[]} | null} diagnosis @returns {Verdict}
+ */
+export function verdict(cluster, health, diagnosis) {
+  const conditions = health.problems ?? [], down = conditions.filter((one) => ["peer_failed", "store_away"].includes(one.code));
+  if (diagnosis?.regions.some((one) => one.status === "unknown" && cluster.peers.some((peer) => peer.region === one.region && peer.reach === "direct"))) diagnosis = null; // it predates a region's return
+  const ill = [{ region: cluster.region, status: health.status }, ...diagnosis?.regions.slice(1) ?? []].filter((one) => ["degraded", "down"].includes(one.status));
+  let word = replication(cluster, conditions);
+  if (word.level !== "away" && down.length > 0) return { level: "away", title: `${list(down.map((one) => one.region ?? cluster.region))} cannot write`, text: "", cause: down[0] };
+  if (word.level === "ok" && ill.length > 0) word = { level: "late", title: are(ill.map((one) => one.region), "degraded"), text: "" };
+  const isNamed = (/** @type {string | null} */ region) => word.title.split(/,? /).includes(region ?? cluster.region);
+  const reported = diagnosis?.findings.filter((one) => one.consequence.endsWith("as a problem") && one.regions.some(isNamed)) ?? [];
+  const [cause] = [...conditions.filter((one) => isNamed(one.region)), ...health.status === "ok" ? [] : conditions, ...reported];
+  return { ...word, cause: word.level === "ok" ? undefined : cause };
 }

@@ -1,6 +1,6 @@
 // @ts-check
 /** The dialog of every rollback: its options, the preview of a dry run with them, and its consequences. */
-import { Refused, call, shard as own } from "./api.js";
+import { Refused, call, preview as read, shard as own } from "./api.js";
 import { InvalidInput, ask } from "./ask.js";
 import { pathOf } from "./differences.js";
 import { h, saveJson, show } from "./dom.js";
@@ -12,6 +12,8 @@ import { placesOf, uncertainPlaces } from "./uncertain.js";
 
 /** @typedef {import("./dom.js").Child} Child @typedef {import("./names.js").Names} Names @typedef {{follow?: true, keepTimers?: true, keep?: string[]}} Options */
 
+/** The member of a plan that has its precondition. The download omits it. */
+const CONDITION = Symbol("condition");
 /** Why an event could not have happened. @type {Record<string, string>} */
 const CAUSES = { bound: "would exceed a bound of", absent: "relied on", gain: "removes a canceled gain from", timer: "ran for a canceled timer of" };
 /** Why the node does not follow into an event. @type {Record<string, string>} */
@@ -64,7 +66,8 @@ const obstaclesOf = (plan) => [plan, ...plan.aggregates ?? []].filter((one) => o
 const hasTimers = (plan) => [plan, ...plan.aggregates ?? []].some((one) => one.timers?.length > 0);
 
 /**
- * Previews a rollback, and sends it after the confirmation. A change of an option repeats the preview.
+ * Previews a rollback, and sends it after the confirmation. A change of an option repeats the preview, and so does the node's
+ * finding that it is outdated.
  * @param {{title: string, button: string, path: string, goal: object, describe: (plan: any) => Child, shard?: number, names?: Names}} question
  *   `goal` is the body without options and reason; `describe` displays the changes of a dry run
  * @returns {Promise<{result: any, options: Options} | null>} null if nothing was sent
@@ -73,14 +76,14 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
   /** Only those that are chosen are sent. @type {Options} */
   const options = {};
   async function dryRun() {
-    const next = await call("POST", `${path}?dryRun=true`, { ...goal, ...options }, { shard });
+    const { facts: next, condition } = await read("POST", `${path}?dryRun=true`, { ...goal, ...options }, { shard });
     await names.learn([next.aggregates, next.consequences, next.brokenRules]);
-    return next;
+    return { ...next, [CONDITION]: condition };
   }
   const controls = h("div", { class: "options" });
-  // A link leaves the page that the dialog belongs to.
-  const preview = h("div", { class: "ask-text", onclick: (/** @type {Event} */ event) => { if (event.target instanceof Element && event.target.closest("a")) preview.closest("dialog")?.close(); } });
+  const page = location.hash, preview = h("div", { class: "ask-text" });
   let plan = await dryRun(), result = null, error = "", asked = 0, shown = 0, previewed = { ...options };
+  if (location.hash !== page) return null;
   /** An option is offered from the first preview in which it would make a difference. @type {Set<string>} */
   const offered = new Set(), keepable = new Set();
   let downloadError = "";
@@ -99,11 +102,14 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
     draw();
   }
   /** @param {keyof Options} name @param {string} type  the event type for `keep` */
-  async function toggle(name, type) {
-    const mine = ++asked;
+  function toggle(name, type) {
     if (name === "keep") options.keep = options.keep?.includes(type) ? options.keep.filter((one) => one !== type) : [...options.keep ?? [], type];
     else if (options[name]) delete options[name];
     else options[name] = true;
+    return refresh();
+  }
+  async function refresh() {
+    const mine = ++asked;
     draw();
     const next = await dryRun().catch((problem) => { if (problem instanceof Refused) return { problem }; throw problem; });
     if (mine !== asked) return;
@@ -135,10 +141,10 @@ export async function rollBack({ title, button, path, goal, describe, shard = ow
       downloadError && h("span", { class: "error", role: "status" }, downloadError));
   }
   draw();
-  const done = await ask({ title, button, text: preview, controls, danger: true,
+  const done = await ask({ title, button, text: preview, controls, danger: true, refresh,
     act: async ({ reason, options: sending }) => {
       if (shown !== asked || error) throw new InvalidInput("There is no preview with these options yet.");
-      result = await call("POST", path, { ...goal, ...options, reason }, { ...sending, shard });
+      result = await call("POST", path, { ...goal, ...options, reason }, { headers: { ...sending.headers, ...plan[CONDITION] }, shard });
     } });
   return done ? { result, options } : null;
 }

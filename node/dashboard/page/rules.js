@@ -1,10 +1,12 @@
 // @ts-check
 /** A type's rules: what they are, what new ones would have refused in the past, and putting them in force. */
-import { Refused, at, call, every, get, may, mayOn } from "./api.js";
+import { Refused, at, call, every, get, may, mayOn, preview, shard } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
-import { count, list, number, parse, stringify, time, violated } from "./format.js";
-import { callAll, reachOf } from "./shard.js";
+import { rows, valueAt } from "./fields.js";
+import { count, json, list, number, parse, same, stringify, time, violated } from "./format.js";
+import { callAll, reachOf, reachable } from "./shard.js";
+import { table } from "./table.js";
 
 const STEP_MS = 500, SHOWN = 100;
 /** To begin with. */
@@ -22,11 +24,25 @@ end`;
 const placeOf = (pointer) => String(pointer ?? "").replace(/^\/schema(?=\/|$)/, "").split("/").slice(1)
   .map((name) => name.replace(/~1/g, "/").replace(/~0/g, "~")).join(" › ");
 
-/** @param {HTMLFormElement} form  Throws where the text is no JSON. */
-function schemaOf(form) {
-  const data = new FormData(form), check = String(data.get("check") ?? "");
-  const schema = parse(String(data.get("schema")));
-  return check.trim() ? { ...schema, check } : schema;
+/** @typedef {{schema: string, check: string, base: any, trial?: any}} Draft  `base` is the stored schema that it began with, or null */
+
+/** Throws where the text is no JSON. @param {Draft} draft */
+const schemaOf = ({ schema, check }) => (check.trim() ? { ...parse(schema), check } : parse(schema));
+
+/** A shard's stored schema, without the members that the node adds to it. @param {string} path @param {AbortSignal} signal @param {number} shard */
+const readStored = (path, signal, shard) => preview("GET", path, undefined, { signal, shard }).then(({ facts, condition }) =>
+  ({ facts: Object.fromEntries(Object.entries(facts).filter(([name]) => !["indexes", "homes", "storedAs"].includes(name))), condition }), (error) => {
+  if (error instanceof Refused && error.status === 404) return { facts: null, condition: { "If-None-Match": "*" } };
+  throw error;
+});
+
+/** One row for each setting that differs. @param {any} before @param {any} after */
+function difference(before, after) {
+  const opens = (/** @type {string} */ path) => valueAt(before, path) !== undefined && valueAt(after, path) !== undefined;
+  const changed = [...new Set([before, after].flatMap((one) => rows(one, opens)).filter((row) => !row.branch).map((row) => row.path))].filter((path) => !same(valueAt(before, path), valueAt(after, path)));
+  const cell = (/** @type {any} */ value) => h("td", { class: "wrap verbatim value" }, value === undefined ? "–" : typeof value === "string" ? value : json(value, Infinity));
+  return changed.length === 0 ? h("p", null, "No setting changes.") : table("Changes", ["Setting", "Stored now", "Afterward"],
+    changed.map((path) => h("tr", null, h("th", { scope: "row", class: "wrap" }, placeOf(path)), cell(valueAt(before, path)), cell(valueAt(after, path)))));
 }
 
 /** @param {string} type @param {any} trial */
@@ -74,68 +90,87 @@ export async function rules(root, signal, parts) {
   const known = new Map(schemas.items.map((/** @type {any} */ one) => [one.aggregateType, one.schema]));
   const types = [...new Set([...found.types.map((/** @type {any} */ one) => one.aggregateType), ...known.keys()])].sort();
   const type = parts[0] || types[0] || "";
-  const { check = "", ...rest } = known.get(type) ?? EXAMPLE;
-  /** @type {any} */
-  let trial = null;
-  let error = "", busy = false;
+  const key = `globalstate-draft ${type}`, path = `/schema/${encodeURIComponent(type)}`;
+  const begin = ({ check = "", ...rest } = known.get(type) ?? EXAMPLE) => ({ schema: stringify(rest, 2), check, base: known.get(type) ?? null });
+  /** Each edit replaces it, and thereby drops the backtest. @type {Draft} */
+  let draft = parse(sessionStorage.getItem(key) ?? "null") ?? begin();
+  let error = "", busy = false, resets = 0;
+  const isEdited = () => draft.schema !== begin().schema || draft.check !== begin().check;
+  /** Displays a draft, and stores it for this tab if it differs from the schema. @param {Draft} next */
+  function keep(next) {
+    draft = next;
+    if (isEdited()) sessionStorage.setItem(key, stringify({ ...draft, trial: draft.trial?.status === "completed" ? draft.trial : undefined }));
+    else sessionStorage.removeItem(key);
+    draw();
+  }
+  const reset = () => { resets++; keep(begin()); };
 
   /** What a button does with the form's rules; a mistake in them is said above the buttons. @param {(schema: any) => Promise<void>} act */
   const withSchema = (act) => async (/** @type {Event} */ event) => {
     event.preventDefault();
-    const form = /** @type {HTMLFormElement} */ (root.querySelector("form.rules"));
-    [busy, error, trial] = [true, "", null];
+    [busy, error] = [true, ""];
     draw();
     try {
-      await act(schemaOf(form));
+      await act(schemaOf(draft));
     } catch (problem) {
       if (signal.aborted) return;
       if (!(problem instanceof Refused || problem instanceof SyntaxError)) throw problem;
       const place = problem instanceof Refused ? placeOf(problem.problem.field) : "The schema is not valid JSON";
-      error = `${place && `${place}: `}${problem.message}`;
+      error = `${place && `${place}: `}${problem instanceof Refused && place ? problem.problem.detail : problem.message}`;
     } finally {
       busy = false;
-      if (!signal.aborted) draw();
+      draw();
     }
   };
   const tryIt = withSchema(async (schema) => {
-    trial = await call("POST", "/rules/check", { type, schema, limit: SHOWN }, { signal });
-    const over = new AbortController();
-    signal.addEventListener("abort", () => over.abort(), { once: true });
-    if (!["running", "queued"].includes(trial.status)) return;
-    await every(STEP_MS, over.signal, async () => {
-      trial = await get(`/rules/checks/${trial.checkId}`, signal);
-      draw();
-      if (!["running", "queued"].includes(trial.status)) over.abort();
+    const tested = draft, over = new AbortController();
+    tested.trial = null;
+    await every(STEP_MS, AbortSignal.any([signal, over.signal]), async () => {
+      tested.trial = await (tested.trial ? get(`/rules/checks/${tested.trial.checkId}`, signal) : call("POST", "/rules/check", { type, schema, limit: SHOWN }, { signal }));
+      keep(draft);
+      if (!["running", "queued"].includes(tested.trial.status)) over.abort();
     });
   });
-  const use = withSchema(async (schema) => {
-    const path = `/schema/${encodeURIComponent(type)}`;
-    const plans = await callAll("PUT", `${path}?dryRun=true`, schema, { signal });
-    const done = await ask({ title: `Apply this schema to the type ${type}?`, button: "Apply", act: ({ options }) => callAll("PUT", path, schema, options),
-      text: [h("p", null, "Every region will reject writes that violate the schema."), reachOf("schemas"), playerAccess(schema),
-        plans.map((plan, index) => [plans.length > 1 && h("h3", null, `Shard ${index}`), contradictions(plan),
-          (plan.warnings ?? []).map((/** @type {any} */ one) => h("p", { class: "warn" }, `Warning: ${one.detail}.`))])] });
-    if (done) known.set(type, schema);
-  });
-  const free = () => ask({ title: `Delete the schema of the type ${type}?`, button: "Delete schema", danger: true,
-    act: ({ options }) => callAll("DELETE", `/schema/${encodeURIComponent(type)}`, undefined, options),
-    text: [h("p", null, "Existing data is not changed. No region will validate writes to this type."), reachOf("schemas")] })
-    .then((done) => { if (done && known.delete(type)) draw(); });
+  /** Asks, and replaces exactly the stored schemas that the dialog has displayed. @param {any} [schema]  undefined deletes the schema */
+  async function store(schema) {
+    const text = h("div", { class: "ask-text" });
+    /** @type {Awaited<ReturnType<typeof readStored>>[]} */
+    let stored = [];
+    async function refresh() {
+      const now = await Promise.all(reachable().map((index) => readStored(path, signal, index))), plans = schema ? await callAll("PUT", `${path}?dryRun=true`, schema, { signal }) : [];
+      stored = now;
+      show(text, now.some((one) => !same(one.facts, draft.base)) && h("p", { class: "warn" }, "The stored schema has changed since you began. This reverts those changes, as the table shows."),
+        h("p", null, schema ? "Every region will reject writes that violate the schema." : "Existing data is not changed. No region will validate writes to this type."), reachOf("schemas"), schema && playerAccess(schema),
+        now.map((one, index) => [now.length > 1 && h("h3", null, `Shard ${index}`), difference(one.facts, schema), schema && contradictions(plans[index]),
+          (plans[index]?.warnings ?? []).map((/** @type {any} */ each) => h("p", { class: "warn" }, `Warning: ${each.detail}.`))]));
+    }
+    await refresh();
+    if (!await ask({ title: schema ? `Apply this schema to the type ${type}?` : `Delete the schema of the type ${type}?`, button: schema ? "Apply" : "Delete schema", danger: !schema, text, refresh,
+      act: ({ options }) => callAll(schema ? "PUT" : "DELETE", path, schema, options, stored) })) return;
+    if (schema) known.set(type, (await readStored(path, signal, shard.index)).facts);
+    else known.delete(type);
+    reset();
+  }
+  /** @param {"schema" | "check"} name */
+  const editor = (name) => h("textarea", { name, rows: 14, spellcheck: "false", required: name === "schema", oninput: (/** @type {any} */ { target }) => keep({ ...draft, [name]: target.value, trial: null }) }, draft[name]);
   function draw() {
+    if (signal.aborted) return;
     show(root, h("header", { class: "top" }, h("h1", null, "Rules"), h("p", { class: "quiet" }, "The schema of each aggregate type. Backtest a change before you apply it.")),
       types.length === 0 ? h("p", null, "There are no aggregate types yet.") : [
         h("nav", { class: "types", "aria-label": "Types" }, types.map((one) => h("a", { href: `#/rules/${encodeURIComponent(one)}`, "aria-current": one === type ? "true" : null }, one, known.has(one) && h("small", null, " has a schema")))),
         playerAccess(known.get(type)),
-        h("form", { class: "rules", onsubmit: tryIt, "data-key": type },
-          h("label", null, "Schema (JSON)", h("textarea", { name: "schema", rows: 14, spellcheck: "false", required: true }, stringify(rest, 2))),
-          h("label", null, "Check function (Lua, optional)", h("textarea", { name: "check", rows: 14, spellcheck: "false" }, check)),
+        h("form", { class: "rules", onsubmit: tryIt, "data-key": `${type} ${resets}` },
+          h("p", { role: "status" }, isEdited() ? ["This is a draft, which is not applied. ", h("button", { type: "button", class: "plain text", onclick: reset }, "Discard the draft")]
+            : known.has(type) ? "This is the stored schema." : h("span", { class: "warn" }, `The type ${type} has no schema. This is only an example.`)),
+          h("label", null, "Schema (JSON)", editor("schema")),
+          h("label", null, "Check function (Lua, optional)", editor("check")),
           h("figure", { class: "example" }, h("figcaption", { class: "quiet" }, "Example of a check function"), h("pre", { tabindex: "0" }, EXAMPLE_CHECK)),
           error && h("p", { class: "error", role: "alert" }, error),
           h("div", { class: "buttons" }, h("button", { class: "main", disabled: busy }, "Backtest"),
-            mayOn("admin", type) && h("button", { type: "button", onclick: use, disabled: busy }, "Apply …"),
-            mayOn("admin", type) && known.has(type) && h("button", { type: "button", onclick: free, disabled: busy }, "Delete …"),
+            mayOn("admin", type) && h("button", { type: "button", onclick: withSchema(store), disabled: busy }, "Apply …"),
+            mayOn("admin", type) && known.has(type) && h("button", { type: "button", onclick: () => store(), disabled: busy }, "Delete …"),
             h("span", { class: "quiet" }, "A backtest evaluates the schema against past events and changes nothing."))),
-        trial && verdict(type, trial)]);
+        draft.trial && verdict(type, draft.trial)]);
   }
   draw();
 }

@@ -53,14 +53,19 @@ export function selector(hash) {
 /** @param {number[]} indexes */
 export const named = (indexes) => (indexes.length === 0 ? "no shard" : `${indexes.length === 1 ? "shard" : "shards"} ${list(indexes.map(String))}`);
 
+/** Completes a statement that holds for these shards. @param {number[]} indexes */
+export const within = (indexes) => (shard.count < 2 ? "" : indexes.length === shard.count ? ` in all ${shard.count} shards` : ` in ${named(indexes)}`);
+
 /**
  * Sends a request to every reachable shard, and resolves to the responses in order. If some shards fail, the error names
  * them. A DELETE of something that a shard does not have succeeds, so that it can be repeated.
  * @param {string} method @param {string} path @param {unknown} body @param {{headers?: Record<string, string>, signal?: AbortSignal}} options
+ * @param {{condition: Record<string, string>}[]} [previews]  of each shard
  */
-export async function callAll(method, path, body, options) {
-  if (!shard.isRouter) return [await call(method, path, body, options)];
-  const results = await Promise.allSettled(reachable().map((index) => call(method, path, body, { ...options, shard: index }).catch((error) => {
+export async function callAll(method, path, body, options, previews = []) {
+  const of = (/** @type {number} */ place) => ({ ...options, headers: { ...options.headers, ...previews[place]?.condition } });
+  if (!shard.isRouter) return [await call(method, path, body, of(0))];
+  const results = await Promise.allSettled(reachable().map((index) => call(method, path, body, { ...of(index), shard: index }).catch((error) => {
     if (method !== "DELETE" || !(error instanceof Refused) || error.status !== 404) throw error;
   })));
   const failure = results.find((one) => one.status === "rejected");

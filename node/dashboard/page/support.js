@@ -4,11 +4,11 @@ import { Refused, at, call } from "./api.js";
 import { InvalidInput, ask, randomId } from "./ask.js";
 import { h, show } from "./dom.js";
 import { editsOf, integerOf } from "./edits.js";
-import { TYPE_NAMES } from "./fields.js";
+import { TYPE_NAMES, isCounter, step } from "./fields.js";
 import { value } from "./tree.js";
 
 /**
- * @typedef {{type: string, id: string}} Aggregate
+ * @typedef {{type: string, id: string, name: string}} Aggregate
  * @typedef {import("./edits.js").Field} Field
  * @typedef {import("./ask.js").Confirmed["options"]} Options
  */
@@ -34,7 +34,7 @@ async function patch(aggregate, eventType, ops, options) {
   } catch (error) {
     if (!(error instanceof Refused) || error.code !== "guard_failed") throw error;
     throw new InvalidInput(`Nothing was written: ${
-      error.problem.field === "/ops/0" ? `${aggregate.type} ${aggregate.id} was deleted after this dialog was opened.`
+      error.problem.field === "/ops/0" ? `${aggregate.type} ${aggregate.name} was deleted after this dialog was opened.`
         : ops[0]?.["contains"] !== undefined ? "the field does not contain this entry."
           : "the field changed after this dialog was opened. Cancel, check the new value, and edit it again."}`);
   }
@@ -57,7 +57,7 @@ export function edit(aggregate, field) {
   };
   choose(0);
   return ask({
-    title: `Edit ${field.path.slice(1)} of ${aggregate.type} ${aggregate.id}`, button: chosen.inputs.length > 0 ? "Apply" : chosen.label,
+    title: `Edit ${field.path.slice(1)} of ${aggregate.type} ${aggregate.name}`, button: chosen.inputs.length > 0 ? "Apply" : chosen.label,
     text: [h("p", null, "Current value", TYPE_NAMES[field.type] && ` (${TYPE_NAMES[field.type]})`, ": ", h("span", { class: "value" }, value(field.value, field.type, field.size))),
       edits.length > 1 && h("label", null, "Operation",
         h("select", { onchange: (/** @type {Event} */ event) => choose(/** @type {HTMLSelectElement} */ (event.target).selectedIndex) }, edits.map((one) => h("option", null, one.label)))),
@@ -66,25 +66,32 @@ export function edit(aggregate, field) {
   });
 }
 
-/** The `once` name makes the grant count once even if two attempts reach different regions. @param {Aggregate} aggregate @param {string[]} counters  their paths */
-export function grant(aggregate, counters) {
-  const once = `support-${randomId()}`;
+/**
+ * The `once` name makes the grant count once even if two attempts reach different regions.
+ * @param {Aggregate} aggregate @param {string[]} counters  their paths @param {any} schema  of the type, if it has one
+ */
+export function grant(aggregate, counters, schema) {
+  const once = `support-${randomId()}`, member = h("div");
+  const declared = schema?.fields ? Object.keys(schema.fields).filter((path) => isCounter(schema.fields[path].type)) : counters.map((path) => path.replace(/(?<=.\/)[^/]*$/, "*"));
+  const paths = [...new Set([...counters, ...declared.filter((path) => !path.includes("/*/"))])];
+  const choose = (/** @type {any} */ { target }) => show(member, target.value.endsWith("/*") && inputOf({ name: "member", label: "Exact name" }));
   return ask({
-    title: `Grant to ${aggregate.type} ${aggregate.id}`, button: "Grant",
+    title: `Grant to ${aggregate.type} ${aggregate.name}`, button: "Grant",
     text: [h("p", null, "The amount is added to the counter once, even if the request is retried."),
-      h("label", null, "Counter", h("select", { name: "path" }, counters.map((path) => h("option", { value: path }, path.slice(1))))),
+      h("label", null, "Counter", h("select", { name: "path", required: true, onchange: choose }, h("option", { value: "" }, "Choose one"),
+        paths.map((path) => h("option", { value: path }, path.slice(1).replace(/(?<=^|\/)\*$/, "… (another name)"))))), member,
       h("label", null, "Amount", h("input", { name: "by", required: true, inputmode: "numeric", autocomplete: "off" }))],
     act: ({ form, options }) => {
       const by = integerOf(form, "by");
       if (by <= 0n) throw new InvalidInput("The amount must be greater than 0. To subtract, edit the field.");
-      return patch(aggregate, "support.grant", [{ op: "increment", path: String(form.get("path")), by, once }], options);
+      return patch(aggregate, "support.grant", [{ op: "increment", path: String(form.get("path")).replace(/\/\*$/, () => step(String(form.get("member")).trim())), by, once }], options);
     },
   });
 }
 
 /** @param {Aggregate} aggregate */
 export const remove = (aggregate) => ask({
-  title: `Delete ${aggregate.type} ${aggregate.id}?`, button: `Delete ${aggregate.id}`, danger: true,
+  title: `Delete ${aggregate.type} ${aggregate.name}?`, button: `Delete ${aggregate.name}`, danger: true,
   text: [h("p", null, "All of its fields are deleted in every region. Its history is retained. To remove personal data, erase the aggregate instead."),
     h("p", { class: "quiet" }, "A later write to the same ID creates the aggregate again.")],
   act: ({ options }) => write("DELETE", aggregate, undefined, options),

@@ -1,11 +1,12 @@
 // @ts-check
 /** Comparing regions: start one, see it go on, and what it proved. */
-import { call, every, get, may } from "./api.js";
+import { call, every, get, may, shard } from "./api.js";
 import { ask } from "./ask.js";
 import { h, show } from "./dom.js";
 import { ago, bytes, count, duration, hash, json, number, time } from "./format.js";
 import { backlogOf, follow, proof, stageOf } from "./proof.js";
-import { hue } from "./regions.js";
+import { hue, readCluster } from "./regions.js";
+import { within } from "./shard.js";
 
 /** @type {Record<string, [string, string]>} */
 const MODES = {
@@ -31,7 +32,7 @@ function peerOf(peer) {
   return h("article", { class: "peer", "data-key": peer.region },
     h("h3", null, h("i", { class: `dot hue-${hue(peer.region)}` }), peer.region),
     h("progress", { max: 100, value: peer.percent, "aria-label": `Progress with ${peer.region}` }),
-    h("p", null, peer.error ?? (peer.status === "running" ? `${stageOf(peer)}${peer.etaSeconds ? `, about ${duration(Math.ceil(peer.etaSeconds))} remaining` : ""}` : peer.converged ? "Converged, with no replication lag" : stageOf(peer))),
+    h("p", null, peer.error ?? (peer.status === "running" ? `${stageOf(peer)}${peer.etaSeconds ? `, about ${duration(Math.ceil(peer.etaSeconds))} remaining` : ""}` : peer.converged ? "Converged when the job ended" : stageOf(peer))),
     h("dl", { class: "small" },
       [["Received", `${count(peer.eventsReceived, "event")}, ${bytes(peer.bytesReceived)}`], ["Sent", `${count(peer.eventsSent, "event")}, ${bytes(peer.bytesSent)}`],
         ...(backlogOf(peer) > 0 ? [["Still missing", count(backlogOf(peer), "event")]] : []),
@@ -46,13 +47,14 @@ export async function sync(root, signal, parts) {
   let chosen = parts[0] ?? "";
   /** @type {any[]} */
   let items = [];
+  let cluster = await readCluster(signal);
   /** Those whose progress the node is sending. @type {Map<string, import("./proof.js").Check>} */
   const followed = new Map();
   /** @param {string} mode */
   const start = (mode) => async () => {
     const begin = async (options = {}) => { chosen = (await call("POST", "/sync", { mode }, options)).syncId; };
     if (mode === "full") {
-      await ask({ title: "Verify and repair all regions?", button: "Repair", act: ({ options }) => begin(options),
+      await ask({ title: `Verify and repair all regions${within([shard.index])}?`, button: "Repair", act: ({ options }) => begin(options),
         text: [h("p", null, "Each region rebuilds the aggregates that do not match its own signed log. No region copies state from another region."), h("p", { class: "quiet" }, "Reads and writes continue during the repair.")] });
     } else {
       await begin();
@@ -61,9 +63,9 @@ export async function sync(root, signal, parts) {
   };
   const cancel = () => call("DELETE", `/sync/${chosen}`).then(look);
   async function look() {
-    ({ items } = await get("/sync", signal));
+    [{ items }, cluster] = await Promise.all([get("/sync", signal), readCluster(signal)]);
     draw();
-    const sync = items.find((one) => one.syncId === chosen), check = { sync, error: "" };
+    const sync = items.find((one) => one.syncId === chosen), check = { sync, error: "", shard: shard.index };
     if (!sync || !running(sync) || followed.has(chosen)) return;
     followed.set(chosen, check);
     follow(check, signal, draw).finally(() => followed.delete(sync.syncId));
@@ -77,8 +79,8 @@ export async function sync(root, signal, parts) {
       may("sync:write") && h("div", { class: "modes" }, ["verify", "delta", "full"].map((mode) => h("div", null,
         h("button", { class: mode === "verify" ? "main" : "", onclick: start(mode), disabled: items.some((/** @type {any} */ one) => running(one) && one.mode === mode) }, `${MODES[mode]?.[0]}${mode === "full" ? " …" : ""}`), h("p", { class: "quiet" }, MODES[mode]?.[1])))),
       current && h("section", { class: "panel", "data-key": current.syncId },
-        h("div", { class: "row" }, h("h2", null, `${MODES[current.mode]?.[0] ?? current.mode}, ${time(current.startedAt)} `), verdict(current), running(current) && may("sync:write") && h("button", { onclick: cancel }, "Cancel")),
-        current.mode !== "delta" && !current.dryRun && current.peers.length > 0 && proof({ sync: current, error: "" }, "this region"),
+        h("div", { class: "row" }, h("h2", null, `${MODES[current.mode]?.[0] ?? current.mode}, ${time(current.startedAt)} `), (!current.converged || current.mode === "delta" || current.peers.length === 0) && verdict(current), running(current) && may("sync:write") && h("button", { onclick: cancel }, "Cancel")),
+        current.mode !== "delta" && !current.dryRun && current.peers.length > 0 && proof({ sync: current, error: "", shard: shard.index }, cluster),
         h("div", { class: "peers" }, current.peers.map(peerOf))),
       items.length > 1 && h("section", { class: "panel" }, h("h2", null, "Recent jobs"), h("div", { class: "scroll", tabindex: "0", role: "region", "aria-label": "Recent sync jobs" }, h("table", null, h("tbody", null,
         items.map((/** @type {any} */ one) => h("tr", { "data-key": one.syncId, class: one === current ? "chosen" : "" },

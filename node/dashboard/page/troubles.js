@@ -97,6 +97,18 @@ function violation(one, again) {
       mayBan(one.actor) && h("button", { onclick: () => ban([one.actor]).then((done) => { if (done) again(); }) }, `Ban ${one.actor} …`)));
 }
 
+/** @param {any} entry @param {any} value  the chosen one @param {any} current  undefined if the field is absent */
+function settle(entry, value, current) {
+  const { path } = entry, field = nameOf(path) || "the whole aggregate", target = `/state/${at(entry.aggregateType, entry.aggregateId)}`, replaced = h("p");
+  const draw = () => show(replaced, current === undefined ? "The field no longer exists." : ["This replaces the current value ", h("b", { class: "value" }, json(current, 300)), "."]);
+  draw();
+  return ask({ title: `Use ${json(value, 40)} instead?`, button: `Set ${field} to ${json(value, 30)}`,
+    text: [h("p", null, "In ", link(entry), `, ${field} becomes `, h("b", { class: "value" }, json(value, 300)), " in every region."), replaced],
+    act: ({ options }) => call("PATCH", target, { ops: [{ op: "require", path: "", exists: true },
+      { op: "require", path, ...current === undefined ? { exists: false } : { equals: current } }, { op: "set", path, value }], eventType: "conflict.settled" }, options),
+    refresh: async () => { current = valueAt((await get(target)).state, path); draw(); } });
+}
+
 /** To the aggregate as each of the two had it. @param {any} entry */
 function bothThen({ aggregateType, aggregateId, winner, losers: [loser] }) {
   const later = winner.timestamp && loser?.timestamp && [winner.timestamp, loser.timestamp].sort()[1];
@@ -110,10 +122,7 @@ function conflict(entry, again, state, earlier) {
   const now = json(valueAt(state?.state, entry.path), 1e6);
   const is = (/** @type {any} */ one) => (state ? json(one.value, 1e6) === now : one === entry.winner);
   const since = state && ["register", "mvregister"].includes(entry.type) && ![entry.winner, ...entry.losers].some(is);
-  /** @param {any} value */
-  const choose = (value) => () => ask({ title: `Use ${json(value, 40)} instead?`, button: `Set ${field} to ${json(value, 30)}`,
-    text: [h("p", null, "In ", link(entry), `, ${field} becomes `, h("b", { class: "value" }, json(value, 300)), " in every region."), h("p", { class: "quiet" }, `Conflict resolution had selected ${json(entry.winner.value, 300)}.`)],
-    act: ({ options }) => call("PATCH", `/state/${at(entry.aggregateType, entry.aggregateId)}`, { ops: [{ op: "set", path: entry.path, value }], eventType: "conflict.settled" }, options) }).then((done) => { if (done) again(); });
+  const choose = (/** @type {any} */ value) => () => settle(entry, value, state ? valueAt(state.state, entry.path) : entry.winner.value).then((done) => { if (done) again(); });
   const settable = ["register", "mvregister"].includes(entry.type) && mayWrite(entry.aggregateType, entry.aggregateId);
   const side = (/** @type {any} */ one) => h("li", { class: is(one) ? "won" : "" },
     h("span", { class: "value" }, one.valueBytes ? `${bytes(one.valueBytes)}, too large for the conflict ledger` : one.type ? `a ${one.type}` : json(one.value, 90)),

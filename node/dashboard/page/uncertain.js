@@ -10,7 +10,7 @@ const EXAMPLES = 3;
 
 /** @type {Record<string, string>} */
 const REASONS = {
-  overwritten: "A later write replaced this value. The rollback keeps that write.",
+  overwritten: "A later write replaced this value. The rollback keeps that write, which is harmless unless the value was an item.",
   removed: "A later write removed this value. The rollback keeps that write.",
   absent_object: "A later write leaves part of an object that the rollback removes.",
   aggregate_gone: "Something returns to an aggregate that was deleted or has expired.",

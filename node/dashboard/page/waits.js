@@ -1,7 +1,7 @@
 // @ts-check
 /** Where the requests' time goes, which requests were slow, and which aggregates are in demand. */
 import { h } from "./dom.js";
-import { duration, list, number, time } from "./format.js";
+import { count, duration, list, time } from "./format.js";
 import { aggregateLink } from "./links.js";
 import { table } from "./table.js";
 
@@ -36,7 +36,7 @@ function slowRow(request) {
   const [kind, ms] = longestFirst(request.waits)[0] ?? ["work", request.ms];
   return h("tr", { "data-key": `${request.time} ${request.requestId}` },
     h("td", null, time(request.time)),
-    h("td", { title: `Request ${request.requestId}` }, h("code", null, `${request.method} ${request.action ? `/actions/${request.action}` : request.route}`), ` ${request.status}`,
+    h("td", { title: `Request ${request.requestId}` }, h("code", null, `${request.method} ${request.action ? `/actions/${request.action}` : request.route.replace("{}/{}", "TYPE/ID").replace(/(?<=state\/)\{}/, "TYPE").replaceAll("{}", "NAME")}`), ` ${request.status}`,
       request.traceId && h("small", { class: "trace" }, `Trace ${request.traceId}`)),
     h("td", { class: "figure" }, duration(request.ms / 1000)),
     h("td", null, `${KINDS[kind] ?? kind}, ${duration(ms / 1000)}`, request.regions.length > 0 && ` (${list(request.regions)})`),
@@ -48,7 +48,7 @@ export function slowRequests(slow) {
   const columns = ["Time", "Request", "Duration", "Longest part", "Aggregates"];
   return h("section", { class: "panel" }, h("h2", null, "Slow requests ", h("small", null, "the five slowest of each minute")),
     slow.length === 0 ? h("p", { class: "quiet" }, "No request has taken 50 ms in the last hour.") : table("Slow requests", columns, slow.slice(0, SLOW_SHOWN).map(slowRow), ["Duration"]),
-    slow.length > SLOW_SHOWN && h("details", null, h("summary", null, `${number(slow.length - SLOW_SHOWN)} earlier requests`),
+    slow.length > SLOW_SHOWN && h("details", null, h("summary", null, count(slow.length - SLOW_SHOWN, "earlier request")),
       table("Earlier slow requests", columns, slow.slice(SLOW_SHOWN).map(slowRow), ["Duration"])));
 }
 

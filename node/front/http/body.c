@@ -109,7 +109,7 @@ int gs_http_body_feed(struct gs_http_body *body, struct gs_slice *input, struct 
         }
         *input = gs_slice_make(input->bytes + taken, input->length - taken);
     }
-    return body->content.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
+    return 0;
 }
 
 int gs_http_body_fail(const struct gs_http_body *body, bool late, struct gs_fault *fault) {

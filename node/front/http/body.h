@@ -36,7 +36,7 @@ struct gs_http_body {
  * and may be NULL. The caller must close body->content afterward. */
 void gs_http_body_init(struct gs_http_body *body, const struct gs_http_framing *framing, struct gs_memory *memory);
 
-/* Consumes the bytes of `input` that belong to the body. Returns 0, GS_EBODY, GS_EREQUEST or GS_ENOMEM. */
+/* Consumes the bytes of `input` that belong to the body. Returns 0, GS_EBODY or GS_EREQUEST. */
 int gs_http_body_feed(struct gs_http_body *body, struct gs_slice *input, struct gs_fault *fault);
 
 static inline bool gs_http_body_is_complete(const struct gs_http_body *body) {

@@ -67,10 +67,6 @@ static void extend_input(struct gs_http_connection *connection, struct gs_slice 
     input->length = connection->unread.length;
     gs_buffer_append(input, more.bytes, more.length);
     connection->unread = gs_slice_make(input->bytes, input->length);
-    if (input->failed != 0) {
-        gs_http_connection_break(connection);
-        (void)shutdown(connection->socket, SHUT_RDWR); /* causes the event that ends the connection */
-    }
 }
 
 void gs_http_connection_receive(struct gs_http_connection *connection) {
@@ -118,11 +114,7 @@ static void keep_output(struct gs_http_connection *connection, struct gs_slice p
     const size_t before = connection->output.length;
     gs_buffer_append(&connection->output, part.bytes + sent, part.length - sent);
     connection->loop->unsent_bytes += connection->output.length - before;
-    if (connection->output.failed != 0) {
-        gs_http_connection_break(connection);
-    } else {
-        gs_http_connection_await(connection, GS_HTTP_WAIT_OUTPUT);
-    }
+    gs_http_connection_await(connection, GS_HTTP_WAIT_OUTPUT);
 }
 
 void gs_http_connection_send(struct gs_http_connection *connection, struct gs_slice first, struct gs_slice second) {

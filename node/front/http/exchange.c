@@ -27,12 +27,10 @@ static struct gs_http_exchange *take_exchange(struct gs_http_loop *loop) {
         return exchange;
     }
     exchange = calloc(1, sizeof *exchange);
-    if (exchange != NULL) {
-        gs_ring_init(&exchange->spare, exchange);
-        exchange->text.memory = gs_recycler_memory(&exchange->recycler);
-        (void)uv_timer_init(&loop->uv, &exchange->timer);
-        exchange->timer.data = exchange;
-    }
+    gs_ring_init(&exchange->spare, exchange);
+    exchange->text.memory = gs_recycler_memory(&exchange->recycler);
+    (void)uv_timer_init(&loop->uv, &exchange->timer);
+    exchange->timer.data = exchange;
     return exchange;
 }
 
@@ -87,9 +85,7 @@ void gs_http_exchange_end(struct gs_http_exchange *exchange) {
 
 static int parse_head(struct gs_http_exchange *exchange, size_t length, struct gs_fault *fault) {
     struct gs_buffer *text = &exchange->text;
-    if (gs_buffer_reserve(text, length + 1) == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    gs_buffer_reserve(text, length + 1);
     memcpy(text->bytes, exchange->connection->unread.bytes, length);
     text->bytes[length] = '\0';
     gs_http_connection_consume(exchange->connection, length);
@@ -117,10 +113,6 @@ static int check_surplus(struct gs_http_exchange *exchange, struct gs_fault *fau
 
 void gs_http_exchange_begin(struct gs_http_connection *connection, size_t length, int fault_code) {
     struct gs_http_exchange *exchange = take_exchange(connection->loop);
-    if (exchange == NULL) {
-        gs_http_connection_close(connection);
-        return;
-    }
     connection->exchange = exchange;
     connection->phase = GS_HTTP_PHASE_SUBMIT;
     exchange->connection = connection;
@@ -180,17 +172,10 @@ static void send_head(struct gs_http_exchange *exchange, struct gs_content conte
         gs_buffer_append(rendered, content.rest.bytes, content.rest.length);
         content.rest.length = 0;
     }
-    if (rendered->failed == 0) {
-        gs_http_connection_send(connection, gs_slice_make(rendered->bytes, rendered->length), content.rest);
-        if (rendered->capacity > RENDERED_MAX) {
-            gs_buffer_close(rendered);
-        }
-        return;
+    gs_http_connection_send(connection, gs_slice_make(rendered->bytes, rendered->length), content.rest);
+    if (rendered->capacity > RENDERED_MAX) {
+        gs_buffer_close(rendered);
     }
-    gs_buffer_close(rendered);
-    char fallback[GS_HTTP_FALLBACK_SIZE];
-    gs_http_connection_send(connection, gs_http_response_fallback(&exchange->request, fallback), (struct gs_slice){0});
-    gs_http_connection_break(connection);
 }
 
 static void count_unsent(struct gs_http_exchange *exchange) {

@@ -31,7 +31,7 @@ static bool begin_request(struct gs_http_link *link, struct gs_http_connection *
         gs_http_framing_forward(&exchange->head, body, &link->request);
         gs_http_connection_consume(connection, body.length);
     }
-    if (connection->broken || link->request.failed != 0) {
+    if (connection->broken) {
         gs_buffer_close(&link->request);
         gs_http_connection_break(connection);
         gs_message_post(&connection->wake_up);
@@ -112,7 +112,7 @@ static bool receive_response(struct gs_http_link *link) {
     if (link->response_received != expected) {
         return link->response_received < expected;
     }
-    end_request(link, link->response.failed == 0);
+    end_request(link, true);
     gs_ring_append(&loop->free_links, &link->free);
     return true;
 }

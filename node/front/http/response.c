@@ -100,7 +100,7 @@ static void append_date(struct gs_http_date *date, struct gs_buffer *out) {
     }
     const size_t start = out->length;
     write_date(wall_ms, out);
-    if (out->failed == 0 && out->length - start <= sizeof date->line) {
+    if (out->length - start <= sizeof date->line) {
         date->second = wall_ms / 1000;
         date->length = out->length - start;
         memcpy(date->line, out->bytes + start, date->length);
@@ -131,9 +131,6 @@ void gs_http_response_write_head(const struct gs_request *request, bool closes, 
     }
     gs_response_write_headers(request, out);
     gs_buffer_text(out, closes ? "Connection: close\r\n\r\n" : "Connection: keep-alive\r\n\r\n");
-    if (out->failed == 0 && (response->body.failed != 0 || response->headers.failed != 0)) {
-        out->failed = GS_ENOMEM;
-    }
 }
 
 struct gs_content gs_http_response_content(const struct gs_request *request) {

@@ -6,8 +6,8 @@
 
 enum { GS_HTTP_FALLBACK_SIZE = 128 };
 
-/* Returns, in `text`, the 503 that replaces a response that could not be rendered. It allocates nothing. The connection
- * must be closed after it. */
+/* Returns, in `text`, the 503 that replaces a stream, which a worker cannot send. The connection must be closed after
+ * it. */
 struct gs_slice gs_http_response_fallback(const struct gs_request *request, char text[GS_HTTP_FALLBACK_SIZE]);
 
 /* The Date header of the current second. Each thread has its own; zero-initialize. */
@@ -17,8 +17,8 @@ struct gs_http_date {
     char line[40];
 };
 
-/* Appends the status line and the header fields. The head of a stream has no length, so `closes` must be true for it.
- * Sets out->failed if memory was lacking for any part of the response. */
+/* Appends the status line and the header fields. The head of a stream has no length, so `closes` must be true for
+ * it. */
 void gs_http_response_write_head(const struct gs_request *request, bool closes, struct gs_http_date *date,
                                  struct gs_buffer *out);
 

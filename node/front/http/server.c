@@ -102,9 +102,6 @@ static int open_server(struct gs_http_server *server, const struct gs_http_confi
     gs_slots_open(&server->slots, threads, server->service);
     gs_service_set_front_metrics(server->service, write_metrics, server);
     server->loops = calloc(loop_count, sizeof *server->loops);
-    if (server->loops == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
-    }
     int error = gs_http_acceptor_listen(&server->acceptor, where, config->listen, problem);
     if (error == GS_EBUSY && config->port_may_vary) {
         where->ipv4.sin_port = where->ipv6.sin6_port = 0;
@@ -132,9 +129,6 @@ int gs_http_server_start(const struct gs_http_config *config, struct gs_http_ser
         return error;
     }
     struct gs_http_server *server = calloc(1, sizeof *server);
-    if (server == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the HTTP server");
-    }
     error = open_server(server, config, &where, problem);
     if (error != 0) {
         gs_http_server_stop(server);

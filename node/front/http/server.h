@@ -41,7 +41,7 @@ static inline uint32_t gs_http_waits_max(const struct gs_http_config *config) {
 }
 
 /* Starts to serve. On failure, `problem->detail` has one line: GS_EBUSY if the port is taken, GS_EINVAL for the
- * configuration, GS_EIO, GS_ENOMEM. */
+ * configuration, GS_EIO, or GS_ENOMEM if a thread cannot start. */
 int gs_http_server_start(const struct gs_http_config *config, struct gs_http_server **ret_server,
                          struct gs_problem *problem);
 uint16_t gs_http_server_port(const struct gs_http_server *server);

@@ -235,10 +235,6 @@ void gs_http_session_start(struct gs_http_loop *loop, const struct gs_http_liste
     struct gs_http_connection *connection = calloc(1, sizeof *connection);
     atomic_fetch_add(&loop->connection_count, 1);
     atomic_fetch_add(&loop->server->connection_count, 1);
-    if (connection == NULL) {
-        reject_socket(loop, socket);
-        return;
-    }
     const void *address = peer->ss_family == AF_INET6 ? (const void *)&((const struct sockaddr_in6 *)peer)->sin6_addr
                                                       : (const void *)&((const struct sockaddr_in *)peer)->sin_addr;
     (void)inet_ntop(peer->ss_family, address, connection->peer, sizeof connection->peer);

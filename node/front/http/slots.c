@@ -1,7 +1,7 @@
 #include "node/front/http/slots.h"
 
 #include "node/base/clock.h"
-#include "node/service/load.h"
+#include "node/service/overload.h"
 
 void gs_slots_open(struct gs_slots *slots, uint32_t count, struct gs_service *service) {
     *slots = (struct gs_slots){.service = service, .free = count, .end = &slots->first};

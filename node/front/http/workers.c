@@ -63,9 +63,7 @@ static void read_body(struct call *call) {
         return;
     }
     void *bytes = gs_arena_alloc(&request->arena, (size_t)length);
-    if (bytes == NULL) {
-        (void)gs_fault_set(&request->fault, GS_ENOMEM);
-    } else if (mg_read(call->connection, bytes, (size_t)length) != length) {
+    if (mg_read(call->connection, bytes, (size_t)length) != length) {
         (void)gs_fault_set(&request->fault, GS_ETIMEOUT);
     } else {
         request->body = gs_slice_make(bytes, (size_t)length);
@@ -104,7 +102,7 @@ static bool respond(struct call *call, struct gs_http_link *link) {
     gs_content_write(gs_http_response_content(&call->request), &out);
     char fallback[GS_HTTP_FALLBACK_SIZE];
     struct gs_slice response = gs_slice_make(out.bytes, out.length);
-    if (out.failed != 0 || call->request.response.streamed) {
+    if (call->request.response.streamed) {
         response = gs_http_response_fallback(&call->request, fallback);
         link->client.closes = true;
     }

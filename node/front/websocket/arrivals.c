@@ -41,9 +41,6 @@ static struct gs_arrival *copy_upgrade(const struct gs_upgrade *upgrade) {
         size += sizeof(struct gs_header) + text_size(head->headers[i].name) + text_size(head->headers[i].value);
     }
     struct gs_arrival *arrival = malloc(size);
-    if (arrival == NULL) {
-        return NULL;
-    }
     struct gs_upgrade *copy = &arrival->upgrade;
     char *space = (char *)&arrival->headers[head->header_count];
     arrival->size = size;
@@ -63,9 +60,6 @@ static struct gs_arrival *copy_upgrade(const struct gs_upgrade *upgrade) {
 
 int gs_arrivals_add(struct gs_arrivals *arrivals, const struct gs_upgrade *upgrade, struct gs_problem *problem) {
     struct gs_arrival *arrival = copy_upgrade(upgrade);
-    if (arrival == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a WebSocket");
-    }
     pthread_mutex_lock(&arrivals->lock);
     const int error = arrivals->is_stopped ? GS_ESHUTDOWN : arrivals->bytes >= BYTES_MAX ? GS_EOVERLOADED : 0;
     if (error == 0) {

@@ -19,7 +19,7 @@ void gs_arrivals_open(struct gs_arrivals *arrivals);
 void gs_arrivals_close(struct gs_arrivals *arrivals);
 
 /* Queues a copy of the upgrade request for the WebSocket thread. Returns 0, or sets `problem` and returns
- * GS_EOVERLOADED, GS_ESHUTDOWN or GS_ENOMEM. */
+ * GS_EOVERLOADED or GS_ESHUTDOWN. */
 int gs_arrivals_add(struct gs_arrivals *arrivals, const struct gs_upgrade *upgrade, struct gs_problem *problem);
 /* Dequeues the oldest WebSocket upgrade request, or returns NULL if there is none. The caller passes it to free(). */
 struct gs_upgrade *gs_arrivals_take(struct gs_arrivals *arrivals);

@@ -162,7 +162,7 @@ static void flush(struct gs_websocket *connection) {
     }
 }
 
-/* Sends the scratch buffer and empties it. Nothing may follow a lost message, so a lack of memory aborts. */
+/* Sends the scratch buffer and empties it. Nothing may follow a lost message, so a failed buffer aborts. */
 static void send_scratch(struct gs_websocket *connection) {
     struct gs_buffer *scratch = &connection->all->scratch;
     if (scratch->failed == 0 && scratch->length > 0) {
@@ -172,7 +172,7 @@ static void send_scratch(struct gs_websocket *connection) {
         }
         connection->active_ms = uv_now(&connection->all->loop);
     }
-    connection->is_aborted = connection->is_aborted || scratch->failed != 0 || connection->unsent.failed != 0;
+    connection->is_aborted = connection->is_aborted || scratch->failed != 0;
     if (scratch->failed != 0 || scratch->capacity > SCRATCH_MAX) {
         gs_buffer_close(scratch);
     }
@@ -184,19 +184,13 @@ static void queue_control(struct gs_websocket *connection, enum gs_opcode opcode
         connection->control.length = 0;
     }
     gs_frame_encode(&connection->all->codec, opcode, payload, &connection->control);
-    if (connection->control.failed != 0) {
-        gs_websocket_abort(connection);
-    }
     gs_websocket_wake(connection);
 }
 
 static void deliver(struct gs_websocket *connection, struct gs_slice message) {
-    const int error = gs_session_receive(connection->session, message);
-    if (error == GS_ETOOBIG) {
+    if (gs_session_receive(connection->session, message) == GS_ETOOBIG) {
         begin_close(connection, GS_CLOSE_TOO_LARGE, "a message other than a request can have at most 64 KiB",
                     node_closes);
-    } else if (error != 0) {
-        begin_close(connection, GS_CLOSE_INTERNAL, "out_of_memory", node_closes);
     }
 }
 
@@ -224,9 +218,6 @@ static bool must_pause(const struct gs_websocket *connection) {
 static void pause_input(struct gs_websocket *connection, struct gs_slice rest) {
     connection->input = INPUT_PAUSED;
     gs_buffer_append(&connection->unread, rest.bytes, rest.length);
-    if (connection->unread.failed != 0) {
-        gs_websocket_abort(connection);
-    }
     gs_websocket_wake(connection);
 }
 
@@ -455,7 +446,7 @@ void gs_websocket_replace(void *owner) {
 void gs_websocket_open(struct gs_websockets *all, const struct gs_upgrade *upgrade) {
     const int send_buffer = SEND_BUFFER;
     struct gs_websocket *connection = calloc(1, sizeof *connection);
-    if (connection == NULL || uv_poll_init(&all->loop, &connection->poll, upgrade->socket) != 0) {
+    if (uv_poll_init(&all->loop, &connection->poll, upgrade->socket) != 0) {
         (void)close(upgrade->socket);
         free(connection);
         return;

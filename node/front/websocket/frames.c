@@ -49,10 +49,7 @@ static struct gs_frame_parser *take_parser(struct gs_frame_codec *codec) {
         return parser;
     }
     parser = calloc(1, sizeof *parser);
-    if (parser != NULL && wslay_frame_context_init(&parser->wslay, &callbacks, parser) != 0) {
-        free(parser);
-        return NULL;
-    }
+    (void)wslay_frame_context_init(&parser->wslay, &callbacks, parser); /* it only allocates */
     return parser;
 }
 
@@ -119,9 +116,7 @@ static void add_data(const struct gs_frame_decoder *decoder, struct gs_slice par
         gs_buffer_append(message, part.bytes, part.length);
         part = gs_slice_make(message->bytes, message->length);
     }
-    if (message->failed != 0) {
-        reject(GS_CLOSE_INTERNAL, "out_of_memory", event);
-    } else if (is_last && !decoder->binary && !gs_utf8_valid(part.bytes, part.length)) {
+    if (is_last && !decoder->binary && !gs_utf8_valid(part.bytes, part.length)) {
         reject(GS_CLOSE_ENCODING, encoding_reason(part), event);
     } else if (is_last) {
         *event = (struct gs_frame_event){.kind = GS_FRAME_MESSAGE, .payload = part};
@@ -160,10 +155,6 @@ struct gs_frame_event gs_frame_decode(struct gs_frame_codec *codec, struct gs_fr
                                       struct gs_slice *input) {
     struct gs_frame_event event = {.kind = GS_FRAME_NEEDS_INPUT};
     struct gs_frame_parser *parser = decoder->parser != NULL ? decoder->parser : take_parser(codec);
-    if (parser == NULL) {
-        reject(GS_CLOSE_INTERNAL, "out_of_memory", &event);
-        return event;
-    }
     decoder->parser = parser;
     parser->input = input;
     if (!parser->in_message && parser->message.capacity > 0) {
@@ -193,7 +184,6 @@ void gs_frame_decoder_close(struct gs_frame_decoder *decoder) {
     decoder->parser = NULL;
 }
 
-/* Reports success even without memory, so that the shared encoder never stops within a frame. */
 static ssize_t append_output(const uint8_t *bytes, size_t length, int flags, void *context) {
     const struct gs_frame_codec *codec = context;
     (void)flags;
@@ -210,9 +200,11 @@ void gs_frame_encode(struct gs_frame_codec *codec, enum gs_opcode opcode, struct
                                      .data = payload.bytes,
                                      .data_length = payload.length};
     codec->out = out;
-    if ((codec->encoder == NULL && wslay_frame_context_init(&codec->encoder, &callbacks, codec) != 0) ||
-        wslay_frame_send(codec->encoder, &frame) < 0) {
-        out->failed = GS_ENOMEM;
+    if (codec->encoder == NULL) {
+        (void)wslay_frame_context_init(&codec->encoder, &callbacks, codec);
+    }
+    if (wslay_frame_send(codec->encoder, &frame) < 0) {
+        out->failed = GS_EINVAL;
     }
 }
 

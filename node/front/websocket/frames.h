@@ -57,8 +57,8 @@ struct gs_frame_event gs_frame_decode(struct gs_frame_codec *codec, struct gs_fr
                                       struct gs_slice *input);
 void gs_frame_decoder_close(struct gs_frame_decoder *decoder);
 
-/* gs_frame_encode and gs_frame_encode_close append one WebSocket frame to `out`, and set out->failed when out of
- * memory. A close reason is truncated to fit in a control frame. */
+/* gs_frame_encode and gs_frame_encode_close append one WebSocket frame to `out`, and set out->failed if the frame is
+ * invalid. A close reason is truncated to fit in a control frame. */
 void gs_frame_encode(struct gs_frame_codec *codec, enum gs_opcode opcode, struct gs_slice payload,
                      struct gs_buffer *out);
 void gs_frame_encode_close(struct gs_frame_codec *codec, int code, const char *reason, struct gs_buffer *out);

@@ -179,7 +179,7 @@ static bool open_loop(struct gs_stream_server *server) {
 int gs_stream_server_start(struct gs_service *service, uint32_t clients, struct gs_stream_server **ret_server,
                            struct gs_problem *problem) {
     struct gs_stream_server *server = calloc(1, sizeof *server);
-    if (server == NULL || !open_loop(server)) {
+    if (!open_loop(server)) {
         free(server);
         return gs_problem_set(problem, GS_EIO, NULL, "cannot create an event loop for live streams");
     }

@@ -10,10 +10,8 @@
 
 struct gs_stream_server;
 
-enum { GS_STREAM_CLIENTS_DEFAULT = 16384, GS_STREAM_CLIENTS_MAX = 1000000 };
-
-/* Starts a server for at most `clients` connections. It borrows the service until it is freed. Returns GS_EIO or
- * GS_ENOMEM, with one line in `problem`. */
+/* Starts a server for at most `clients` connections. It borrows the service until it is freed. Returns GS_EIO, or
+ * GS_ENOMEM if a thread cannot start, with one line in `problem`. */
 int gs_stream_server_start(struct gs_service *service, uint32_t clients, struct gs_stream_server **ret_server,
                            struct gs_problem *problem);
 /* Returns the handler through which the HTTP server passes WebSocket upgrades to `server`. It stays valid until

@@ -6,45 +6,40 @@
 #include <globalstate/expiry.h>
 
 /* Appends the operation that sets the expiry time, or for 0 removes it. */
-static int add_expiry_op(uint64_t at_ms, struct gs_rollback_plan *plan) {
+static void add_expiry_op(uint64_t at_ms, struct gs_rollback_plan *plan) {
     static const struct gs_slice name = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
     const struct gs_path path = {.depth = 1, .names = &name};
     struct gs_buffer time = {0};
     uint32_t capacity = plan->op_count;
     gs_write_uint(&time, at_ms);
-    const struct gs_slice value = {time.failed == 0 ? gs_arena_copy(&plan->arena, time.bytes, time.length) : NULL,
-                                   time.length};
+    const struct gs_slice value = {gs_arena_copy(&plan->arena, time.bytes, time.length), time.length};
     gs_buffer_close(&time);
-    if (value.bytes == NULL ||
-        gs_arena_grow(&plan->arena, &plan->ops, plan->op_count, &capacity, 1, sizeof *plan->ops) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&plan->arena, &plan->ops, plan->op_count, &capacity, 1, sizeof *plan->ops);
     plan->ops[plan->op_count++] = at_ms != 0
                                       ? (struct gs_op){.kind = GS_OP_SET, .path = path, .value = value}
                                       : (struct gs_op){.kind = GS_OP_UNSET, .path = path, .type = GS_TYPE_REGISTER};
-    return 0;
 }
 
-int gs_restoration_add_expiry(uint64_t alive_at_ms, struct gs_rollback_plan *plan) {
+void gs_restoration_add_expiry(uint64_t alive_at_ms, struct gs_rollback_plan *plan) {
     const uint64_t at_ms = gs_rollback_expiry_ms(plan->target);
     if (!gs_aggregate_exists(plan->target) || gs_aggregate_has_only_rights(plan->target) ||
         (at_ms != 0 && at_ms <= alive_at_ms)) {
         plan->op_count = plan->count = 0;
     }
-    return plan->op_count == 0 || at_ms == 0 || at_ms == gs_rollback_expiry_ms(plan->before)
-               ? 0
-               : add_expiry_op(at_ms, plan);
+    if (plan->op_count != 0 && at_ms != 0 && at_ms != gs_rollback_expiry_ms(plan->before)) {
+        add_expiry_op(at_ms, plan);
+    }
 }
 
-int gs_restoration_yield_expiry(const struct gs_window *window, const struct gs_window_event *rollback,
-                                struct gs_rollback_plan *plan) {
+void gs_restoration_yield_expiry(const struct gs_window *window, const struct gs_window_event *rollback,
+                                 struct gs_rollback_plan *plan) {
     const struct gs_window_event *latest = NULL;
     struct gs_expiry expiry;
     uint64_t at_ms = 0;
     bool is_created = false;
     if (!gs_aggregate_expiry(plan->before, &expiry) || expiry.set.at.seq != rollback->delta.seq ||
         !gs_origin_equal(&expiry.set.origin, &rollback->delta.origin)) {
-        return 0;
+        return;
     }
     for (const struct gs_window_event *event = window->events; event < window->events + window->count; event++) {
         if (event->seen == NULL || event->is_rollback || event->is_expiry || event->is_announcement ||
@@ -63,5 +58,7 @@ int gs_restoration_yield_expiry(const struct gs_window *window, const struct gs_
             }
         }
     }
-    return is_created ? add_expiry_op(at_ms, plan) : 0;
+    if (is_created) {
+        add_expiry_op(at_ms, plan);
+    }
 }

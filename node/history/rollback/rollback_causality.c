@@ -150,10 +150,7 @@ int gs_causality_has_seen(struct gs_causality *causality, const struct gs_logged
         i++;
     }
     if (i == causality->count) {
-        if (gs_array_grow(NULL, &causality->dependencies, i, &causality->capacity, 4, sizeof(struct gs_dependency)) !=
-            0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &causality->dependencies, i, &causality->capacity, 4, sizeof(struct gs_dependency));
         causality->dependencies[causality->count++] =
             (struct gs_dependency){.writer = event->origin, .origin = earlier.origin};
     }

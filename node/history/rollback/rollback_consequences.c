@@ -79,13 +79,13 @@ static void store(struct queue *queue, uint32_t index, struct queued item) {
 
 GS_HEAP_DEFINE(struct queue, struct queued, items, precedes, store)
 
-static bool keep_text(struct gs_arena *arena, struct gs_slice *text) {
+static void keep_text(struct gs_arena *arena, struct gs_slice *text) {
     text->bytes = gs_arena_copy(arena, text->bytes, text->length);
-    return text->bytes != NULL;
 }
 
-static bool keep_key(struct gs_arena *arena, struct gs_read_key *key) {
-    return keep_text(arena, &key->aggregate_type) && keep_text(arena, &key->aggregate_id);
+static void keep_key(struct gs_arena *arena, struct gs_read_key *key) {
+    keep_text(arena, &key->aggregate_type);
+    keep_text(arena, &key->aggregate_id);
 }
 
 /* --- the named events --- */
@@ -94,7 +94,7 @@ static bool keep_key(struct gs_arena *arena, struct gs_read_key *key) {
 static int order_named(struct search *search) {
     const struct gs_consequences_goal *goal = search->goal;
     search->named = gs_arena_alloc(&search->arena, (goal->event_count + (size_t)1) * sizeof *search->named);
-    int error = search->named != NULL ? 0 : GS_ENOMEM;
+    int error = 0;
     for (const struct gs_rollback_event *id = goal->events; error == 0 && id < goal->events + goal->event_count; id++) {
         error = gs_event_cursor_find(&search->cursor, &id->origin, id->seq);
         if (error == 0) {
@@ -119,32 +119,27 @@ static bool is_named(const void *context, const struct gs_delta *delta) {
 /* --- players --- */
 
 /* `text` counts if it is a player id, or an aggregate id with such a tag. */
-static int add_player(struct search *search, struct gs_slice text, bool is_author) {
+static void add_player(struct search *search, struct gs_slice text, bool is_author) {
     struct player player = {.is_author = is_author};
     if (text.length < sizeof player.id.text || !gs_is_player_id(gs_slice_make(text.bytes, sizeof player.id.text))) {
-        return 0;
+        return;
     }
     memcpy(player.id.text, text.bytes, sizeof player.id.text);
-    const int error =
-        gs_array_grow(NULL, &search->players, search->player_count, &search->player_capacity, 16, sizeof player);
-    if (error == 0) {
-        search->players[search->player_count++] = player;
-    }
-    return error;
+    gs_array_grow(NULL, &search->players, search->player_count, &search->player_capacity, 16, sizeof player);
+    search->players[search->player_count++] = player;
 }
 
-static int add_players(struct search *search, const struct gs_event *event, bool is_named_event) {
+static void add_players(struct search *search, const struct gs_event *event, bool is_named_event) {
     struct gs_actor_id author;
     if (!gs_actor_find_player(event->detached, &author)) {
         author = gs_actor_id(event->actor);
     }
-    int error = add_player(search, gs_actor_id_text(&author), is_named_event);
-    for (uint32_t i = 0; error == 0 && i < search->group_count; i++) {
-        error = gs_strand_peek(search->group[i])->is_canceled
-                    ? 0
-                    : add_player(search, search->group[i]->key.aggregate_id, false);
+    add_player(search, gs_actor_id_text(&author), is_named_event);
+    for (uint32_t i = 0; i < search->group_count; i++) {
+        if (!gs_strand_peek(search->group[i])->is_canceled) {
+            add_player(search, search->group[i]->key.aggregate_id, false);
+        }
     }
-    return error;
 }
 
 /* A player's entry as an author comes first. */
@@ -243,12 +238,11 @@ static int open_strand(struct search *search, const struct gs_read_key *key, con
             gs_problem_set(search->problem, GS_ETOOBIG, "/events",
                            "the affected aggregates have more than %" PRIu64 " later events", search->goal->events_max);
     }
-    struct gs_strand *strand = error == 0 && replay != NULL ? gs_strand_new(replay, id, &search->memory) : NULL;
-    if (strand == NULL) {
-        error = error == 0 && replay != NULL ? GS_ENOMEM : error;
+    if (error != 0 || replay == NULL) {
         gs_replay_free(replay);
         return error;
     }
+    struct gs_strand *strand = gs_strand_new(replay, id, &search->memory);
     search->group[search->group_count++] = strand;
     error = resume(search, strand, replay);
     return error == 0 && (strand->events_read <= REREAD_EVENTS_MAX || is_crowded(search)) ? suspend(search, strand)
@@ -309,17 +303,15 @@ static const char *find_protection(const struct gs_consequences_goal *goal, cons
     return is_migration ? "migration" : uses_once_name(event) ? "once" : NULL;
 }
 
-/* Returns false when out of memory. */
-static bool keep_player(struct search *search, struct gs_slice *player) {
+static void keep_player(struct search *search, struct gs_slice *player) {
     struct gs_actor_id id;
-    if (!gs_actor_find_player(gs_event_cursor_detached(&search->cursor), &id)) {
-        return true;
+    if (gs_actor_find_player(gs_event_cursor_detached(&search->cursor), &id)) {
+        *player = gs_actor_id_text(&id);
+        keep_text(&search->found->arena, player);
     }
-    *player = gs_actor_id_text(&id);
-    return keep_text(&search->found->arena, player);
 }
 
-static int add_dependent(struct search *search, struct gs_strand *lacking, struct gs_dependent dependent) {
+static void add_dependent(struct search *search, struct gs_strand *lacking, struct gs_dependent dependent) {
     struct gs_consequences *found = search->found;
     const struct gs_event *event = search->cursor.event;
     const struct gs_lack *lack = gs_strand_peek(lacking)->lack;
@@ -328,23 +320,20 @@ static int add_dependent(struct search *search, struct gs_strand *lacking, struc
     dependent.event_type = event->event_type;
     dependent.actor = gs_event_cursor_actor(&search->cursor);
     dependent.aggregates = gs_arena_alloc(&found->arena, event->change_count * sizeof *dependent.aggregates);
-    bool is_whole = dependent.aggregates != NULL && keep_text(&found->arena, &dependent.event_type) &&
-                    keep_text(&found->arena, &dependent.actor) && keep_player(search, &dependent.player) &&
-                    gs_path_copy(&lack->path, &found->arena, &dependent.lack.path) == 0 &&
-                    gs_array_grow(NULL, &found->dependents, found->dependent_count, &found->dependent_capacity, 16,
-                                  sizeof dependent) == 0;
-    for (uint32_t i = 0; is_whole && i < event->change_count; i++) {
+    keep_text(&found->arena, &dependent.event_type);
+    keep_text(&found->arena, &dependent.actor);
+    keep_player(search, &dependent.player);
+    gs_path_copy(&lack->path, &found->arena, &dependent.lack.path);
+    gs_array_grow(NULL, &found->dependents, found->dependent_count, &found->dependent_capacity, 16, sizeof dependent);
+    for (uint32_t i = 0; i < event->change_count; i++) {
         struct gs_read_key key = {event->changes[i].aggregate_type, event->changes[i].aggregate_id};
         if (gs_aggregate_type_is_revocable(key.aggregate_type)) {
-            is_whole = keep_key(&found->arena, &key);
-            dependent.lacking = is_whole && is_of(lacking, &key) ? dependent.aggregate_count : dependent.lacking;
+            keep_key(&found->arena, &key);
+            dependent.lacking = is_of(lacking, &key) ? dependent.aggregate_count : dependent.lacking;
             dependent.aggregates[dependent.aggregate_count++] = key;
         }
     }
-    if (is_whole) {
-        found->dependents[found->dependent_count++] = dependent;
-    }
-    return is_whole ? 0 : GS_ENOMEM;
+    found->dependents[found->dependent_count++] = dependent;
 }
 
 static bool is_in_effect(const struct search *search) {
@@ -369,16 +358,16 @@ static int find_lack(struct search *search, struct gs_strand **ret_lacking) {
     return error;
 }
 
-static int add_place(struct gs_consequences *found, struct gs_read_key key, const struct gs_uncertainty *at,
-                     struct gs_slice event_type) {
+static void add_place(struct gs_consequences *found, struct gs_read_key key, const struct gs_uncertainty *at,
+                      struct gs_slice event_type) {
     struct gs_uncertain_place place = {key, *at, event_type};
-    if (!keep_key(&found->arena, &place.aggregate) || gs_path_copy(&at->path, &found->arena, &place.at.path) != 0 ||
-        (event_type.length > 0 && !keep_text(&found->arena, &place.event_type)) ||
-        gs_array_grow(NULL, &found->places, found->place_count, &found->place_capacity, 4, sizeof place) != 0) {
-        return GS_ENOMEM;
+    keep_key(&found->arena, &place.aggregate);
+    gs_path_copy(&at->path, &found->arena, &place.at.path);
+    if (event_type.length > 0) {
+        keep_text(&found->arena, &place.event_type);
     }
+    gs_array_grow(NULL, &found->places, found->place_count, &found->place_capacity, 4, sizeof place);
     found->places[found->place_count++] = place;
-    return 0;
 }
 
 /* Lists the current event, which is followed, as uncertain if it lacks nothing except in deleting whole aggregates. */
@@ -390,7 +379,7 @@ static int review_deletion(struct search *search) {
         error = gs_strand_examine(search->group[i], &search->schemas);
         const struct gs_lack *lack = gs_strand_peek(search->group[i])->lack;
         if (error == 0 && lack != NULL && lack->is_only_deletion) {
-            error = add_place(search->found, search->group[i]->key, &deletion, search->cursor.event->event_type);
+            add_place(search->found, search->group[i]->key, &deletion, search->cursor.event->event_type);
         } else if (lack != NULL) {
             search->found->place_count = count;
             break;
@@ -422,9 +411,12 @@ static int decide(struct search *search, const struct gs_moment *now, enum gs_ro
         error = review_deletion(search);
     }
     if (error == 0 && !*ret_stays && (lacking == NULL || (search->goal->follows && is_in_effect(search)))) {
-        error = add_players(search, search->cursor.event, lacking == NULL);
+        add_players(search, search->cursor.event, lacking == NULL);
     }
-    return error == 0 && lacking != NULL && is_in_effect(search) ? add_dependent(search, lacking, dependent) : error;
+    if (error == 0 && lacking != NULL && is_in_effect(search)) {
+        add_dependent(search, lacking, dependent);
+    }
+    return error;
 }
 
 /* --- the end of an aggregate --- */
@@ -450,10 +442,9 @@ static int add_if_short(const struct ending *ending, uint64_t now_ms) {
     if (error != GS_EBOUND) {
         return error;
     }
-    found->shortfalls = keep_key(&found->arena, &shortfall.aggregate)
-                            ? gs_arena_copy(&found->arena, &shortfall, sizeof shortfall)
-                            : NULL;
-    return found->shortfalls != NULL ? 0 : GS_ENOMEM;
+    keep_key(&found->arena, &shortfall.aggregate);
+    found->shortfalls = gs_arena_copy(&found->arena, &shortfall, sizeof shortfall);
+    return 0;
 }
 
 static int add_if_pending(void *context, const struct gs_timer *timer) {
@@ -463,18 +454,18 @@ static int add_if_pending(void *context, const struct gs_timer *timer) {
         return 0;
     }
     struct gs_pending_timer pending = {ending->key, timer->key, timer->action, timer->at_ms};
-    if (!keep_key(&found->arena, &pending.aggregate) || !keep_text(&found->arena, &pending.key) ||
-        !keep_text(&found->arena, &pending.action) ||
-        gs_array_grow(NULL, &found->timers, found->timer_count, &found->timer_capacity, 4, sizeof pending) != 0) {
-        return GS_ENOMEM;
-    }
+    keep_key(&found->arena, &pending.aggregate);
+    keep_text(&found->arena, &pending.key);
+    keep_text(&found->arena, &pending.action);
+    gs_array_grow(NULL, &found->timers, found->timer_count, &found->timer_capacity, 4, sizeof pending);
     found->timers[found->timer_count++] = pending;
     return 0;
 }
 
 static int add_twin_place(void *context, const struct gs_uncertainty *place) {
     const struct ending *ending = context;
-    return add_place(ending->found, ending->key, place, (struct gs_slice){0});
+    add_place(ending->found, ending->key, place, (struct gs_slice){0});
+    return 0;
 }
 
 static int conclude(struct search *search, struct gs_replay *replay, struct gs_consequences *found) {
@@ -492,40 +483,36 @@ static int conclude(struct search *search, struct gs_replay *replay, struct gs_c
         struct gs_broken_rule broken = {ending.key, violations.items[i]};
         broken.violation.detail =
             gs_arena_copy(&found->arena, broken.violation.detail, strlen(broken.violation.detail) + 1);
-        error = broken.violation.detail != NULL && keep_key(&found->arena, &broken.aggregate) &&
-                        gs_path_copy(&violations.items[i].path, &found->arena, &broken.violation.path) == 0
-                    ? gs_array_grow(NULL, &found->broken_rules, found->broken_rule_count, &found->broken_rule_capacity,
-                                    4, sizeof broken)
-                    : GS_ENOMEM;
-        if (error == 0) {
-            found->broken_rules[found->broken_rule_count++] = broken;
-        }
+        keep_key(&found->arena, &broken.aggregate);
+        gs_path_copy(&violations.items[i].path, &found->arena, &broken.violation.path);
+        gs_array_grow(NULL, &found->broken_rules, found->broken_rule_count, &found->broken_rule_capacity, 4,
+                      sizeof broken);
+        found->broken_rules[found->broken_rule_count++] = broken;
     }
     return error;
 }
 
-/* Appends `added` items to an array of the result. Returns false when out of memory. */
-static bool append(void *array, uint32_t *count, uint32_t *capacity, const void *items, uint32_t added, size_t size) {
-    uint32_t done = 0;
-    for (uint8_t *all; done < added && gs_array_grow(NULL, array, *count, capacity, 4, size) == 0; done++) {
+/* Appends `added` items to an array of the result. */
+static void append(void *array, uint32_t *count, uint32_t *capacity, const void *items, uint32_t added, size_t size) {
+    for (uint32_t done = 0; done < added; done++) {
+        uint8_t *all;
+        gs_array_grow(NULL, array, *count, capacity, 4, size);
         memcpy((void *)&all, array, sizeof all);
         memcpy(all + (*count)++ * size, (const uint8_t *)items + done * size, size);
     }
-    return done == added;
 }
 
-static int add_ending(struct gs_consequences *found, const struct gs_consequences *ending) {
+static void add_ending(struct gs_consequences *found, const struct gs_consequences *ending) {
     if (ending->shortfalls != NULL) { /* An aggregate has at most one. */
         ending->shortfalls->next = found->shortfalls;
         found->shortfalls = ending->shortfalls;
     }
-    const bool is_whole = append(&found->timers, &found->timer_count, &found->timer_capacity, ending->timers,
-                                 ending->timer_count, sizeof *found->timers) &&
-                          append(&found->places, &found->place_count, &found->place_capacity, ending->places,
-                                 ending->place_count, sizeof *found->places) &&
-                          append(&found->broken_rules, &found->broken_rule_count, &found->broken_rule_capacity,
-                                 ending->broken_rules, ending->broken_rule_count, sizeof *found->broken_rules);
-    return is_whole ? 0 : GS_ENOMEM;
+    append(&found->timers, &found->timer_count, &found->timer_capacity, ending->timers, ending->timer_count,
+           sizeof *found->timers);
+    append(&found->places, &found->place_count, &found->place_capacity, ending->places, ending->place_count,
+           sizeof *found->places);
+    append(&found->broken_rules, &found->broken_rule_count, &found->broken_rule_capacity, ending->broken_rules,
+           ending->broken_rule_count, sizeof *found->broken_rules);
 }
 
 /* --- running ahead --- */
@@ -591,9 +578,11 @@ static int advance_last(struct search *search, enum gs_role role, bool stays) {
     int error = pass(search, strand, role);
     const bool has_ended = strand->next == strand->count;
     if (error == 0) {
-        error = has_ended
-                    ? add_ending(search->found, &strand->ending)
-                    : gs_array_grow(NULL, &queue->items, queue->count, &queue->capacity, 16, sizeof *queue->items);
+        if (has_ended) {
+            add_ending(search->found, &strand->ending);
+        } else {
+            gs_array_grow(NULL, &queue->items, queue->count, &queue->capacity, 16, sizeof *queue->items);
+        }
     }
     if (error != 0) {
         return error;

@@ -1,4 +1,4 @@
-/* Finds the consequences of canceling events (docs/rollback.md, "Dependent events").
+/* Finds the consequences of canceling events (docs/reference/rollback.md, "Dependent events").
  *
  * The search goes through the later events of the affected aggregates in the order of their timestamps. It omits each
  * event that could not have happened, and then includes that event's other aggregates. It reads no other aggregate,
@@ -68,7 +68,7 @@ struct gs_pending_timer {
     uint64_t at_ms;
 };
 
-/* A place where an item can be lost, halved or doubled (docs/rollback.md, "Uncertain results"). */
+/* A place where an item can be lost, halved or doubled (docs/reference/rollback.md, "Uncertain results"). */
 struct gs_uncertain_place {
     struct gs_read_key aggregate;
     struct gs_uncertainty at;

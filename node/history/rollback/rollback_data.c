@@ -43,7 +43,6 @@ static void write_text(struct gs_buffer *out, const char *text) {
 /* Appends `text` as a string, and closes it. */
 static void move_text(struct gs_buffer *out, struct gs_buffer *text) {
     gs_write_str(out, text->bytes, text->length);
-    out->failed = out->failed != 0 ? out->failed : text->failed;
     gs_buffer_close(text);
 }
 

@@ -10,13 +10,9 @@ struct selection {
     const struct gs_aggregate *view;
 };
 
-static int add_path(struct selection *selection, struct gs_path path) {
-    const int error =
-        gs_arena_grow(&selection->arena, &selection->paths, selection->count, &selection->capacity, 16, sizeof path);
-    if (error == 0) {
-        selection->paths[selection->count++] = path;
-    }
-    return error;
+static void add_path(struct selection *selection, struct gs_path path) {
+    gs_arena_grow(&selection->arena, &selection->paths, selection->count, &selection->capacity, 16, sizeof path);
+    selection->paths[selection->count++] = path;
 }
 
 /* Returns the outermost field along `path` whose size the schema limits, or else `path`. */
@@ -34,15 +30,15 @@ static int select_changed(const struct gs_window *window, struct gs_past_schemas
                           struct selection *selection) {
     static const struct gs_slice hidden = {(const uint8_t *)GS_EXPIRY_NAME, sizeof GS_EXPIRY_NAME - 1};
     const struct gs_schema *newest = NULL;
-    int error = add_path(selection, (struct gs_path){1, &hidden});
-    error = error != 0 ? error : gs_past_schemas_find(schemas, window->type, NULL, &newest);
+    add_path(selection, (struct gs_path){1, &hidden});
+    int error = gs_past_schemas_find(schemas, window->type, NULL, &newest);
     for (uint32_t i = 0; error == 0 && i < window->count; i++) {
         const struct gs_delta *delta = &window->events[i].delta;
         const struct gs_schema *schema = NULL;
         error = gs_past_schemas_find(schemas, window->type, delta, &schema);
         for (uint32_t j = 0; error == 0 && j < delta->count + delta->attempt_count; j++) {
             const struct gs_change *change = j < delta->count ? &delta->changes[j] : &delta->attempts[j - delta->count];
-            error = add_path(selection, widen(newest, widen(schema, change->path)));
+            add_path(selection, widen(newest, widen(schema, change->path)));
         }
     }
     return error;
@@ -55,18 +51,19 @@ static int add_other_field(void *context, const struct gs_path *path, int type) 
     if (type == GS_TYPE_MAP || gs_aggregate_field(selection->view, path, NULL) != 0) {
         return 0;
     }
-    return gs_path_copy(path, &selection->arena, &copy) == 0 && add_path(selection, copy) == 0 ? 1 : GS_ENOMEM;
+    gs_path_copy(path, &selection->arena, &copy);
+    add_path(selection, copy);
+    return 1;
 }
 
-static int reduce(struct gs_aggregate **state, struct selection *selection) {
+static void reduce(struct gs_aggregate **state, struct selection *selection) {
     const struct gs_aggregate *view = gs_aggregate_pick(*state, selection->paths, selection->count, &selection->arena);
-    struct gs_aggregate *excerpt = view != NULL && view != *state ? gs_aggregate_clone(view, NULL) : NULL;
-    if (excerpt == NULL) {
-        return view == *state ? 0 : GS_ENOMEM;
+    if (view == *state) {
+        return;
     }
+    struct gs_aggregate *excerpt = gs_aggregate_clone(view, NULL);
     gs_aggregate_free(*state);
     *state = excerpt;
-    return 0;
 }
 
 int gs_window_reduce(struct gs_window *window, struct gs_past_schemas *schemas) {
@@ -77,13 +74,12 @@ int gs_window_reduce(struct gs_window *window, struct gs_past_schemas *schemas) 
     window->base = base;
     if (error == 0) {
         selection.view = gs_aggregate_pick(base, selection.paths, selection.count, &selection.arena);
-        error = selection.view == NULL ? GS_ENOMEM
-                : selection.view == base
-                    ? 0
-                    : gs_aggregate_visit_fields(base, &(struct gs_path){0}, add_other_field, &selection);
+        if (selection.view != base) {
+            (void)gs_aggregate_visit_fields(base, &(struct gs_path){0}, add_other_field, &selection);
+        }
+        reduce(&window->base, &selection);
+        reduce(&window->now, &selection);
     }
-    error = error < 0 ? error : reduce(&window->base, &selection);
-    error = error != 0 ? error : reduce(&window->now, &selection);
     gs_arena_close(&selection.arena);
     return error;
 }

@@ -159,11 +159,10 @@ static int resolve_named(struct gs_window *window, const struct gs_window_event 
     return error;
 }
 
-static int assume_deleted(struct gs_aggregate **state) {
+static void assume_deleted(struct gs_aggregate **state) {
     struct gs_aggregate *hidden = *state;
-    const int error = gs_deletion_predict(hidden, NULL, state);
-    gs_aggregate_free(error == 0 ? hidden : NULL);
-    return error;
+    gs_deletion_predict(hidden, NULL, state);
+    gs_aggregate_free(hidden);
 }
 
 /* The aggregate is absent in the versions from its gs.expired event on, unless that announcement has proved void. */
@@ -175,7 +174,10 @@ static int resolve_version(struct gs_window *window, uint64_t hiding_ms, struct 
     const bool is_reported = at_ms != 0 && gs_aggregate_expiry(window->base, &expiry) && expiry.is_reported;
     error = is_reported ? find_deletion(window, at_ms, NULL, &deletion) : error;
     effect->stays_expired = is_reported && (deletion != NULL || at_ms == hiding_ms);
-    return error == 0 && effect->stays_expired ? assume_deleted(&window->base) : error;
+    if (error == 0 && effect->stays_expired) {
+        assume_deleted(&window->base);
+    }
+    return error;
 }
 
 int gs_window_resolve_expiry(struct gs_window *window, const struct gs_rollback_goal *goal,
@@ -186,7 +188,9 @@ int gs_window_resolve_expiry(struct gs_window *window, const struct gs_rollback_
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
         error = resolve_named(window, gs_window_find(window, &goal->events[i]), hiding_ms, &effect);
     }
-    error = error == 0 && effect.is_hidden ? assume_deleted(&window->now) : error;
+    if (error == 0 && effect.is_hidden) {
+        assume_deleted(&window->now);
+    }
     if (error == 0) {
         *ret_effect = effect;
     }

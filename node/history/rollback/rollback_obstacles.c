@@ -36,13 +36,15 @@ static int compare_violations(const void *a, const void *b) {
     return order != 0 ? order : strcmp(left->detail, right->detail);
 }
 
-int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_aggregate *before,
-                              const struct gs_aggregate *after, struct gs_violations *violations) {
+void gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_aggregate *before,
+                               const struct gs_aggregate *after, struct gs_violations *violations) {
     struct gs_arena arena = {0};
     struct gs_violations old = {.arena = &arena};
     uint32_t count = violations->count;
-    int error = gs_schema_judge_state(schema, after, violations);
-    error = error != 0 || violations->count == count ? error : gs_schema_judge_state(schema, before, &old);
+    gs_schema_judge_state(schema, after, violations);
+    if (violations->count != count) {
+        gs_schema_judge_state(schema, before, &old);
+    }
     if (old.count > 0) {
         qsort(old.items, old.count, sizeof *old.items, compare_violations);
         for (uint32_t i = count; i < violations->count; i++) {
@@ -53,7 +55,6 @@ int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_ag
         violations->count = count;
     }
     gs_arena_close(&arena);
-    return error;
 }
 
 /* The core checks the exact size of the event. This lower bound covers the common case. */
@@ -75,13 +76,10 @@ static int check_bound(void *context, const struct gs_rights *rights) {
     }
     struct gs_buffer path = {0};
     gs_path_write(&rights->path, &path);
-    const int error =
-        path.failed != 0
-            ? path.failed
-            : gs_problem_set(context, GS_EBOUND, NULL,
-                             "%.*s would be %" PRId64 ", below its minimum of %" PRId64 " (%" PRIu64 " missing)",
-                             (int)path.length, (const char *)path.bytes, rights->value, rights->bound,
-                             (uint64_t)rights->bound - (uint64_t)rights->value);
+    const int error = gs_problem_set(
+        context, GS_EBOUND, NULL, "%.*s would be %" PRId64 ", below its minimum of %" PRId64 " (%" PRIu64 " missing)",
+        (int)path.length, (const char *)path.bytes, rights->value, rights->bound,
+        (uint64_t)rights->bound - (uint64_t)rights->value);
     gs_buffer_close(&path);
     return error;
 }

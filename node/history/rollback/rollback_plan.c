@@ -31,7 +31,7 @@ static bool is_same(const struct gs_kept_season *a, const struct gs_kept_season 
     return same;
 }
 
-static int note_season(struct gs_rollback_plan *plan, const struct gs_change *change) {
+static void note_season(struct gs_rollback_plan *plan, const struct gs_change *change) {
     struct gs_kept_season season = {
         .path = change->path, .number = change->season, .is_reset = change->kind == GS_OP_RESET};
     if (season.is_reset) {
@@ -40,27 +40,22 @@ static int note_season(struct gs_rollback_plan *plan, const struct gs_change *ch
         season.number = gs_read_u32(&reader, UINT32_MAX);
     } else if (!gs_op_names_member((int)change->kind) ||
                !gs_season_is_over(&(struct gs_season){.path = season.path, .number = season.number}, plan->before)) {
-        return 0;
+        return;
     }
     for (uint32_t i = 0; i < plan->season_count; i++) {
         if (is_same(&plan->seasons[i], &season)) {
-            return 0;
+            return;
         }
     }
-    int error = gs_path_copy(&change->path, &plan->arena, &season.path);
-    if (error == 0) {
-        plan->seasons[plan->season_count++] = season;
-    }
-    return error;
+    gs_path_copy(&change->path, &plan->arena, &season.path);
+    plan->seasons[plan->season_count++] = season;
 }
 
 /* Reports the ended seasons and season numbers that a rollback leaves of a canceled event. */
-static int note_kept(struct gs_rollback_plan *plan, const struct gs_delta *delta) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < delta->count && plan->season_count < GS_ROLLBACK_SEASONS_MAX; i++) {
-        error = note_season(plan, &delta->changes[i]);
+static void note_kept(struct gs_rollback_plan *plan, const struct gs_delta *delta) {
+    for (uint32_t i = 0; i < delta->count && plan->season_count < GS_ROLLBACK_SEASONS_MAX; i++) {
+        note_season(plan, &delta->changes[i]);
     }
-    return error;
 }
 
 /* A rollback to a version leaves the expiry time of an existing aggregate by definition. */
@@ -100,7 +95,7 @@ static int list_events(struct gs_window *window, const struct gs_rollback_goal *
     plan->cancelled = gs_arena_alloc(&plan->arena, most * sizeof *plan->cancelled);
     plan->dependents = gs_arena_alloc(&plan->arena, most * sizeof *plan->dependents);
     plan->confirmed = gs_arena_alloc(&plan->arena, ((size_t)window->count + 1) * sizeof *plan->confirmed);
-    int error = plan->cancelled != NULL && plan->dependents != NULL && plan->confirmed != NULL ? 0 : GS_ENOMEM;
+    int error = 0;
     for (uint32_t i = window->count; error == 0 && i-- > 0;) {
         const struct gs_window_event *event = &window->events[i];
         const bool is_new = event->is_named && !event->is_canceled && !goal->only_repairs &&
@@ -117,7 +112,9 @@ static int list_events(struct gs_window *window, const struct gs_rollback_goal *
                    (depends[i] || builds_on_named(window, &event->delta))) {
             plan->dependents[plan->dependent_count++] = event->shown;
         }
-        error = error == 0 && (is_new || !plan->picks) ? note_kept(plan, &event->delta) : error;
+        if (error == 0 && (is_new || !plan->picks)) {
+            note_kept(plan, &event->delta);
+        }
     }
     return error;
 }
@@ -126,29 +123,25 @@ static int list_events(struct gs_window *window, const struct gs_rollback_goal *
 static int add_uncertain(void *context, const struct gs_uncertainty *place) {
     struct gs_rollback_plan *plan = context;
     struct gs_uncertainty copy = {.reason = place->reason};
-    int error = gs_path_is_timer(&place->path) ? 0 : gs_path_copy(&place->path, &plan->arena, &copy.path);
-    error = error != 0 ? error
-                       : gs_arena_grow(&plan->arena, &plan->uncertain, plan->uncertain_count, &plan->uncertain_capacity,
-                                       4, sizeof copy);
-    if (error == 0) {
-        plan->uncertain[plan->uncertain_count++] = copy;
+    if (!gs_path_is_timer(&place->path)) {
+        gs_path_copy(&place->path, &plan->arena, &copy.path);
     }
-    return error;
+    gs_arena_grow(&plan->arena, &plan->uncertain, plan->uncertain_count, &plan->uncertain_capacity, 4, sizeof copy);
+    plan->uncertain[plan->uncertain_count++] = copy;
+    return 0;
 }
 
-static int list_uncertain(const struct gs_twin *twin, struct gs_rollback_plan *plan) {
+static void list_uncertain(const struct gs_twin *twin, struct gs_rollback_plan *plan) {
     uint32_t count = 0;
     const struct gs_uncertainty *doubts = gs_twin_doubts(twin, &count);
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
-        error = add_uncertain(plan, &doubts[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        add_uncertain(plan, &doubts[i]);
     }
-    return error;
 }
 
 /* Drops the operations if they only rename the increments that make up a counter's value. Concurrent repairs need not
  * agree on these, and would repair each other without end. */
-static int drop_needless_ops(struct gs_rollback_plan *plan) {
+static void drop_needless_ops(struct gs_rollback_plan *plan) {
     struct gs_buffer now = {0};
     struct gs_buffer wanted = {0};
     bool is_needless = true;
@@ -161,11 +154,9 @@ static int drop_needless_ops(struct gs_rollback_plan *plan) {
             gs_aggregate_field(plan->target, &op->path, &wanted) == GS_TYPE_COUNTER &&
             gs_slice_compare(gs_slice_make(now.bytes, now.length), gs_slice_make(wanted.bytes, wanted.length)) == 0;
     }
-    const int error = now.failed != 0 ? now.failed : wanted.failed;
     plan->op_count = is_needless ? 0 : plan->op_count;
     gs_buffer_close(&now);
     gs_buffer_close(&wanted);
-    return error;
 }
 
 struct pruning {
@@ -183,16 +174,14 @@ static int find_erased_timer(void *context, const struct gs_timer *timer) {
     gs_write_map(&detached, 1);
     gs_write_str(&detached, "player", sizeof "player" - 1);
     gs_write_str(&detached, timer->player.bytes, timer->player.length);
-    const int failed = detached.failed;
-    const bool is_erased =
-        failed == 0 && pruning->erased->hides_data(pruning->erased, gs_slice_make(detached.bytes, detached.length),
-                                                   gs_aggregate_timer_clock(pruning->plan->target, timer->key));
+    const bool is_erased = pruning->erased->hides_data(pruning->erased, gs_slice_make(detached.bytes, detached.length),
+                                                       gs_aggregate_timer_clock(pruning->plan->target, timer->key));
     gs_buffer_close(&detached);
     if (!is_erased) {
-        return failed;
+        return 0;
     }
-    const int error = gs_timer_make_unset(timer->key, &pruning->plan->arena, &pruning->removal);
-    return error != 0 ? error : 1;
+    gs_timer_make_unset(timer->key, &pruning->plan->arena, &pruning->removal);
+    return 1;
 }
 
 /* A restored timer would count as set after the erasure of its player, so the target must not have it. */
@@ -205,7 +194,9 @@ static int drop_erased_timers(struct gs_erased *erased, struct gs_rollback_plan 
         struct gs_delta delta;
         stamp.seq = gs_context_seq(gs_aggregate_context(plan->target), &stamp.origin) + 1;
         error = gs_aggregate_prepare(plan->target, &pruning.removal, 1, &stamp, "", &plan->arena, &delta, NULL);
-        error = error != 0 ? error : gs_aggregate_apply(plan->target, &delta);
+        if (error == 0) {
+            gs_aggregate_apply(plan->target, &delta);
+        }
     }
     return error;
 }
@@ -215,7 +206,7 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     struct gs_twin *twin = NULL;
     bool *depends = gs_arena_alloc(arena, (size_t)window->count + 1);
     struct gs_expiry_effect expiry = {0};
-    int error = depends != NULL ? gs_window_resolve_expiry(window, goal, &expiry) : GS_ENOMEM;
+    int error = gs_window_resolve_expiry(window, goal, &expiry);
     plan->is_hidden = expiry.is_hidden;
     plan->before = window->now;
     window->now = NULL;
@@ -229,7 +220,6 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
     }
     if (error == 0 && expiry.is_hidden && expiry.stays_expired) {
         plan->target = gs_aggregate_clone(plan->before, NULL);
-        error = plan->target != NULL ? 0 : GS_ENOMEM;
     } else if (error == 0) {
         error = gs_twin_finish(twin, plan->before, arena, &plan->ops, &plan->op_count, &plan->target, window->problem);
     }
@@ -238,15 +228,19 @@ static int plan_window(struct gs_window *window, const struct gs_rollback_goal *
         error = gs_aggregate_inverse_timers(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
     if (error == 0 && goal->releases_names && (!plan->is_hidden || plan->op_count > 0)) {
-        error = gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
+        gs_aggregate_inverse_names(plan->before, plan->target, arena, &plan->ops, &plan->op_count);
     }
-    error = error == 0 && goal->only_repairs ? drop_needless_ops(plan) : error;
+    if (error == 0 && goal->only_repairs) {
+        drop_needless_ops(plan);
+    }
     if (error == 0 && goal->alive_at_ms != 0) {
-        error = gs_restoration_add_expiry(goal->alive_at_ms, plan);
+        gs_restoration_add_expiry(goal->alive_at_ms, plan);
     } else if (error == 0 && loses_expiry(plan)) {
         gs_twin_doubt(twin, &(struct gs_path){0}, "expiry_kept");
     }
-    error = error != 0 ? error : list_uncertain(twin, plan);
+    if (error == 0) {
+        list_uncertain(twin, plan);
+    }
     plan->lacks_history = window->lacks_history;
     gs_twin_free(twin);
     return error;
@@ -302,9 +296,9 @@ static int plan_repair(struct gs_window *window, const struct gs_rollback_goal *
     bool is_repaired = false;
     merged.last = find_merge(window, gs_window_find(window, goal->events), &is_repaired);
     int error = merged.last != 0 ? plan_window(window, goal, plan) : 0;
-    error = error == 0 && merged.last != 0
-                ? gs_restoration_yield_expiry(window, gs_window_find(window, goal->events), plan)
-                : error;
+    if (error == 0 && merged.last != 0) {
+        gs_restoration_yield_expiry(window, gs_window_find(window, goal->events), plan);
+    }
     if (error == 0 && merged.last != 0 && merged.last < window->last && plan->op_count == 0 && !is_repaired) {
         error = gs_window_load(&merged, goal);
         error = error != 0 ? error : plan_window(&merged, goal, &then);

@@ -97,7 +97,7 @@ struct gs_rollback_goal {
 
 /* Where the aggregate is at the goal already, the plan has neither operations nor events. GS_ENOTFOUND (no such
  * aggregate, version or event), GS_ETOOBIG (more events than can be named), GS_EBOUND, with the problem; GS_EERASED,
- * GS_EOVERFLOW, GS_ETYPE, GS_EGONE, GS_ECORRUPT, GS_EIO, GS_ENOMEM, with or without one. */
+ * GS_EOVERFLOW, GS_ETYPE, GS_EGONE, GS_ECORRUPT, GS_EIO, with or without one. */
 int gs_rollback_plan_make(const struct gs_past *past, struct gs_slice type, struct gs_slice id,
                           const struct gs_rollback_goal *goal, struct gs_rollback_plan *plan,
                           struct gs_problem *problem);
@@ -110,10 +110,10 @@ int gs_rollback_check_removed(const struct gs_past *past, const struct gs_rollba
 /* The same for an event that must be in the log, with GS_ENOTFOUND and a problem in place of 0. */
 int gs_rollback_explain_missing(const struct gs_past *past, const struct gs_rollback_event *id,
                                 struct gs_problem *problem);
-/* Adds the rules that `after` breaks, unless `before` breaks them in the same way. Returns 0 or GS_ENOMEM. */
-int gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_aggregate *before,
-                              const struct gs_aggregate *after, struct gs_violations *violations);
-/* Finds what would make the core reject the plan's write: GS_ETOOBIG or GS_EBOUND with a problem, GS_ENOMEM, or 0. */
+/* Adds the rules that `after` breaks, unless `before` breaks them in the same way. */
+void gs_rollback_compare_rules(const struct gs_schema *schema, const struct gs_aggregate *before,
+                               const struct gs_aggregate *after, struct gs_violations *violations);
+/* Finds what would make the core reject the plan's write: GS_ETOOBIG or GS_EBOUND with a problem, or 0. */
 int gs_rollback_check_size(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 int gs_rollback_check_bounds(const struct gs_rollback_plan *plan, struct gs_problem *problem);
 /* The same check for the state that a rollback would leave. */

@@ -79,9 +79,6 @@ int gs_replay_load(struct gs_past_schemas *schemas, const struct gs_read_key *ke
     const struct gs_past *past = schemas->past;
     const struct gs_rollback_goal goal = {.events = first, .event_count = 1};
     struct gs_replay *replay = *ret_replay = calloc(1, sizeof *replay);
-    if (replay == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_window *window = &replay->window;
     replay->arena.memory = &replay->memory;
     *window = (struct gs_window){.past = past,
@@ -91,7 +88,7 @@ int gs_replay_load(struct gs_past_schemas *schemas, const struct gs_read_key *ke
                                  .traces_all = true,
                                  .arena = &replay->arena,
                                  .problem = &replay->problem};
-    int error = window->type.bytes == NULL || window->id.bytes == NULL ? GS_ENOMEM : gs_window_load(window, &goal);
+    int error = gs_window_load(window, &goal);
     error = error == 0 && may_be_canceled(window, gs_window_find(window, first)) ? GS_EGONE : error;
     error = error != 0 ? error : gs_window_reduce(window, schemas);
     if (error != 0) {
@@ -101,9 +98,6 @@ int gs_replay_load(struct gs_past_schemas *schemas, const struct gs_read_key *ke
     replay->events = gs_arena_alloc(&replay->arena, window->count * sizeof *replay->events);
     replay->undoings =
         (const struct gs_window_event **)gs_arena_alloc(&replay->arena, window->track_count * sizeof(void *));
-    if (replay->events == NULL || replay->undoings == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < window->count; i++) {
         replay->events[i] = (struct gs_replayed){.event = &window->events[i]};
     }
@@ -209,13 +203,13 @@ int gs_replay_pass(struct gs_replay *replay, enum gs_role role) {
 }
 
 /* An event that support has canceled by itself counts in `with`, which can then break a rule in the same way. */
-static int find_broken_rules(struct gs_replay *replay, const struct gs_schema *schema,
-                             const struct gs_aggregate *result, struct gs_violations *violations) {
+static void find_broken_rules(struct gs_replay *replay, const struct gs_schema *schema,
+                              const struct gs_aggregate *result, struct gs_violations *violations) {
     const struct gs_aggregate *with = gs_twin_state(replay->with);
-    const int error = with != NULL ? gs_rollback_compare_rules(schema, with, result, violations) : GS_ENOMEM;
-    return error != 0 || violations->count > 0 || replay->undoing_count == 0
-               ? error
-               : gs_rollback_compare_rules(schema, replay->window.now, result, violations);
+    gs_rollback_compare_rules(schema, with, result, violations);
+    if (violations->count == 0 && replay->undoing_count != 0) {
+        gs_rollback_compare_rules(schema, replay->window.now, result, violations);
+    }
 }
 
 int gs_replay_finish(struct gs_replay *replay, const struct gs_schema *schema, bool follows, bool keeps_timers,
@@ -235,10 +229,10 @@ int gs_replay_finish(struct gs_replay *replay, const struct gs_schema *schema, b
         error = gs_window_build_twin(&replay->window, &goal, &replay->without, NULL);
     }
     *ret_result = error == 0 ? gs_twin_state(replay->without) : NULL;
-    if (*ret_result == NULL) {
-        return error != 0 ? error : GS_ENOMEM;
+    if (error == 0 && schema != NULL && changes) {
+        find_broken_rules(replay, schema, *ret_result, violations);
     }
-    return schema != NULL && changes ? find_broken_rules(replay, schema, *ret_result, violations) : 0;
+    return error;
 }
 
 int gs_replay_visit_places(struct gs_replay *replay, gs_twin_place_fn visit, void *context) {

@@ -22,15 +22,13 @@ struct gs_strand *gs_strand_new(const struct gs_replay *replay, const struct gs_
     const uint32_t count = count_from(replay, first);
     const size_t bytes = sizeof(struct gs_strand) + count * sizeof(struct gs_strand_step) + type.length + id.length;
     struct gs_strand *strand = gs_memory_zalloc(memory, bytes);
-    if (strand != NULL) {
-        uint8_t *names = (uint8_t *)&strand->steps[count];
-        strand->key.aggregate_type = gs_slice_make(memcpy(names, type.bytes, type.length), type.length);
-        strand->key.aggregate_id = gs_slice_make(memcpy(names + type.length, id.bytes, id.length), id.length);
-        strand->bytes = bytes;
-        strand->lacks.memory = memory;
-        strand->count = count;
-        strand->steps->moment.id = *first;
-    }
+    uint8_t *names = (uint8_t *)&strand->steps[count];
+    strand->key.aggregate_type = gs_slice_make(memcpy(names, type.bytes, type.length), type.length);
+    strand->key.aggregate_id = gs_slice_make(memcpy(names + type.length, id.bytes, id.length), id.length);
+    strand->bytes = bytes;
+    strand->lacks.memory = memory;
+    strand->count = count;
+    strand->steps->moment.id = *first;
     return strand;
 }
 
@@ -74,7 +72,7 @@ int gs_strand_examine(struct gs_strand *strand, struct gs_past_schemas *schemas)
     error = error != 0 ? error : gs_replay_find_lack(strand->replay, schema, &strand->lacks, &lack);
     step->overwrites = lack.overwrites && !step->is_canceled;
     step->lack = lack.kind != GS_LACK_NONE ? gs_arena_copy(&strand->lacks, &lack, sizeof lack) : NULL;
-    return lack.kind != GS_LACK_NONE && step->lack == NULL ? GS_ENOMEM : error;
+    return error;
 }
 
 int gs_strand_pass(struct gs_strand *strand, enum gs_role role) {

@@ -98,7 +98,7 @@ int gs_window_make_base(const struct gs_window *window, struct gs_aggregate **re
     struct gs_past_state state = {0};
     if (window->base != NULL) {
         *ret_base = gs_aggregate_clone(window->base, NULL);
-        return *ret_base != NULL ? 0 : GS_ENOMEM;
+        return 0;
     }
     const int error = gs_past_rebuild(window->past, window->type, window->id, &start, &state, window->problem);
     *ret_base = state.aggregate;
@@ -111,7 +111,7 @@ int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal
     struct gs_twin *twin = error == 0 ? gs_twin_new(base, find_schema, window) : NULL;
     if (twin == NULL) {
         gs_aggregate_free(base);
-        return error != 0 ? error : GS_ENOMEM;
+        return error;
     }
     *ret_twin = twin;
     /* Only the twin of an earlier rollback shows which list elements that rollback restored. */

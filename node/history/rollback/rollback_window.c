@@ -35,8 +35,8 @@ int gs_delta_keep(const struct gs_delta *delta, struct gs_arena *arena, struct g
     struct gs_origin_table table = {0};
     struct gs_buffer encoded = {0};
     struct gs_reader reader;
-    int error =
-        gs_origin_table_intern(&table, &delta->origin) == 0 ? gs_delta_encode(delta, &table, &encoded) : GS_ENOMEM;
+    (void)gs_origin_table_intern(&table, &delta->origin);
+    int error = gs_delta_encode(delta, &table, &encoded);
     const void *copy = error == 0 ? gs_arena_copy(arena, encoded.bytes, encoded.length) : NULL;
     *ret_copy = (struct gs_delta){.origin = delta->origin, .seq = delta->seq, .clock = delta->clock};
     *bytes += encoded.length;
@@ -46,7 +46,7 @@ int gs_delta_keep(const struct gs_delta *delta, struct gs_arena *arena, struct g
     }
     gs_buffer_close(&encoded);
     gs_origin_table_close(&table);
-    return copy != NULL ? error : GS_ENOMEM;
+    return error;
 }
 
 static struct gs_window_track *find_track(const struct gs_window *window, const gs_origin *origin) {
@@ -60,8 +60,8 @@ static struct gs_window_track *find_track(const struct gs_window *window, const 
 
 static struct gs_window_track *obtain_track(struct gs_window *window, const gs_origin *origin, uint64_t floor) {
     struct gs_window_track *track = find_track(window, origin);
-    if (track == NULL && gs_arena_grow(window->arena, &window->tracks, window->track_count, &window->track_capacity, 4,
-                                       sizeof *track) == 0) {
+    if (track == NULL) {
+        gs_arena_grow(window->arena, &window->tracks, window->track_count, &window->track_capacity, 4, sizeof *track);
         track = &window->tracks[window->track_count++];
         *track = (struct gs_window_track){.origin = *origin, .floor = floor, .wanted = UINT64_MAX};
     }
@@ -110,31 +110,31 @@ static int want(struct gs_window *window, const struct gs_rollback_event *id) {
     if (track != NULL && id->seq < track->wanted) {
         track->wanted = id->seq;
     }
-    return found > 0 ? (track != NULL ? 0 : GS_ENOMEM) : found == GS_EGONE ? 0 : found;
+    return found > 0 || found == GS_EGONE ? 0 : found;
 }
 
-static bool keep_text(struct gs_arena *arena, struct gs_slice text, struct gs_slice *ret_copy) {
+static void keep_text(struct gs_arena *arena, struct gs_slice text, struct gs_slice *ret_copy) {
     *ret_copy = gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
-    return ret_copy->bytes != NULL;
 }
 
-static int describe(const struct gs_window *window, const struct gs_event *event, const struct gs_event_change *own,
-                    struct gs_cancelled *shown) {
+static void describe(const struct gs_window *window, const struct gs_event *event, const struct gs_event_change *own,
+                     struct gs_cancelled *shown) {
     struct gs_arena *arena = window->arena;
     shown->others = gs_arena_alloc(arena, event->change_count * sizeof *shown->others);
-    bool is_whole = shown->others != NULL && keep_text(arena, event->event_type, &shown->event_type) &&
-                    keep_text(arena, event->actor, &shown->actor);
-    for (const struct gs_event_change *change = event->changes;
-         is_whole && change < event->changes + event->change_count; change++) {
+    keep_text(arena, event->event_type, &shown->event_type);
+    keep_text(arena, event->actor, &shown->actor);
+    for (const struct gs_event_change *change = event->changes; change < event->changes + event->change_count;
+         change++) {
         struct gs_read_key *other = &shown->others[shown->other_count];
         shown->other_count += change != own;
-        is_whole = change == own || (keep_text(arena, change->aggregate_type, &other->aggregate_type) &&
-                                     keep_text(arena, change->aggregate_id, &other->aggregate_id));
+        if (change != own) {
+            keep_text(arena, change->aggregate_type, &other->aggregate_type);
+            keep_text(arena, change->aggregate_id, &other->aggregate_id);
+        }
     }
-    return is_whole ? 0 : GS_ENOMEM;
 }
 
-static int read_named(struct gs_arena *arena, const struct gs_event *event, struct gs_window_event *rollback) {
+static void read_named(struct gs_arena *arena, const struct gs_event *event, struct gs_window_event *rollback) {
     static const char *const members[] = {"cancels", "confirms", "repairs"};
     uint32_t capacity = 0;
     rollback->uncertain_count = gs_items_of(gs_rollback_read_ids(event, "uncertain")).left;
@@ -145,15 +145,11 @@ static int read_named(struct gs_arena *arena, const struct gs_event *event, stru
         rollback->cancel_count = rollback->named_count;
         gs_reader_init(&reader, ids.bytes, ids.length);
         for (uint32_t left = ids.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
-            if (gs_arena_grow(arena, &rollback->named, rollback->named_count, &capacity, 2, sizeof *rollback->named) !=
-                0) {
-                return GS_ENOMEM;
-            }
+            gs_arena_grow(arena, &rollback->named, rollback->named_count, &capacity, 2, sizeof *rollback->named);
             struct gs_rollback_event *id = &rollback->named[rollback->named_count];
             rollback->named_count += gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), id) == 0;
         }
     }
-    return 0;
 }
 
 static int add_event(struct gs_window *window, const struct gs_history_entry *entry, bool follows_rollbacks) {
@@ -164,11 +160,8 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
     const struct gs_event *event = window->cursor.event;
     const struct gs_delta *delta = &window->cursor.change->delta;
     struct gs_window_track *track = obtain_track(window, &delta->origin, 0);
-    if (track == NULL ||
-        gs_arena_grow(window->arena, &track->numbers, track->count, &track->capacity, 16, sizeof(uint32_t)) != 0 ||
-        gs_array_grow(NULL, &window->events, window->count, &window->capacity, 16, sizeof *window->events) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(window->arena, &track->numbers, track->count, &track->capacity, 16, sizeof(uint32_t));
+    gs_array_grow(NULL, &window->events, window->count, &window->capacity, 16, sizeof *window->events);
     track->floor = delta->previous;
     track->numbers[track->count++] = window->count;
     struct gs_window_event *added = &window->events[window->count++];
@@ -183,8 +176,12 @@ static int add_event(struct gs_window *window, const struct gs_history_entry *en
     added->has_kept_timers = gs_rollback_has_kept_timers(event);
     added->is_part = added->is_rollback && !event->has_detached;
     error = gs_delta_keep(delta, window->arena, &added->delta, &window->bytes);
-    error = error != 0 ? error : describe(window, event, window->cursor.change, &added->shown);
-    error = error != 0 || added->is_later ? error : read_named(window->arena, event, added);
+    if (error == 0) {
+        describe(window, event, window->cursor.change, &added->shown);
+    }
+    if (error == 0 && !added->is_later) {
+        read_named(window->arena, event, added);
+    }
     /* A rollback to a version names no event if it only corrects the results of earlier rollbacks. */
     added->is_complete =
         gs_rollback_read_ids(event, "cancels").length > 0 && added->named_count == 0 && !added->is_later;
@@ -311,7 +308,6 @@ static int trace_causality(struct gs_window *window) {
     }
     affected = window->traces_all ? window->count : affected;
     gs_dot *rows = gs_arena_alloc(window->arena, (size_t)affected * window->track_count * sizeof *rows + 1);
-    error = error == 0 && rows == NULL ? GS_ENOMEM : error;
     for (uint32_t i = 0; error == 0 && i < window->track_count; i++) {
         const uint32_t count = count_within(&window->tracks[i], affected);
         for (uint32_t j = 0; error == 0 && j < window->track_count; j++) {
@@ -386,9 +382,9 @@ int gs_window_load(struct gs_window *window, const struct gs_rollback_goal *goal
     window->cursor =
         (struct gs_event_cursor){.past = window->past, .cache = window->past->records, .problem = window->problem};
     const struct gs_context *context = gs_aggregate_context(window->now);
-    for (uint32_t i = 0; error == 0 && i < context->count; i++) {
+    for (uint32_t i = 0; i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
-        error = obtain_track(window, origin, gs_context_seq(context, origin)) != NULL ? 0 : GS_ENOMEM;
+        obtain_track(window, origin, gs_context_seq(context, origin));
     }
     for (uint32_t i = 0; error == 0 && i < goal->event_count; i++) {
         error = want(window, &goal->events[i]);

@@ -86,7 +86,7 @@ struct gs_twin_event gs_window_make_twin_event(const struct gs_window_event *eve
 const struct gs_change *gs_delta_find_change(const struct gs_delta *delta, gs_point at);
 /* True if `a` comes before `b` when ordered by timestamp, and then by origin. */
 bool gs_delta_precedes(const struct gs_delta *a, const struct gs_delta *b);
-/* Copies a delta into `arena`, and adds its size to `*bytes`. Returns 0 or GS_ENOMEM. */
+/* Copies a delta into `arena`, and adds its size to `*bytes`. */
 int gs_delta_keep(const struct gs_delta *delta, struct gs_arena *arena, struct gs_delta *ret_copy, size_t *bytes);
 
 #endif

@@ -17,7 +17,9 @@ struct gs_list_request {
     const struct gs_slice *where; /* filters and order in the API's syntax (node/core/index/where.h) */
     uint32_t where_count;
     struct gs_slice order;
-    bool with_names; /* also return each aggregate's used `once` names, in `used_names` */
+    bool with_names;  /* also return each aggregate's used `once` names, in `extras` */
+    bool with_states; /* also return the encoded states in `extras`, and `updated` and `fields` */
+    bool ids_only;    /* return `ids` instead of `views`, and load no state */
     /* return only the number of aggregates; if `type` is empty, count all types except the internal ones */
     bool count_only;
     bool types_only; /* return only the list of aggregate types, without the internal ones */
@@ -33,9 +35,13 @@ struct gs_type_count {
 
 struct gs_list_result {
     struct gs_view **views; /* a counted reference to the rendered state of each aggregate on the page */
-    uint32_t view_count;
-    struct gs_slice *used_names; /* each aggregate's used `once` names, as JSON (gs_aggregate_write_used_names) */
-    struct gs_slice next;        /* the cursor to pass as `after` for the next page, or empty on the last page */
+    uint32_t view_count, id_count;
+    struct gs_slice *ids;
+    struct gs_slice *extras;        /* for each aggregate, what `with_names` or `with_states` asks for */
+    gs_hlc *updated;                /* the greatest clock among each aggregate's events; 0 in a volatile type */
+    struct gs_schema_field *fields; /* those of the type's schema, with only their paths */
+    uint32_t field_count;
+    struct gs_slice next; /* the cursor to pass as `after` for the next page, or empty on the last page */
     uint64_t count;
     struct gs_type_count *types; /* at most GS_TYPES_MAX types, each with its number of aggregates */
     uint32_t type_count;

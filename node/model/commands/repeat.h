@@ -1,4 +1,4 @@
-/* A lost write that an operator repeats (node/core/forks/repeat.h). GS_COMMAND_FORKS makes the plan, and a
+/* A lost write that an operator repeats (node/core/lost/repeat.h). GS_COMMAND_FORKS makes the plan, and a
  * GS_COMMAND_WRITE with `repeat` executes it. */
 #ifndef GS_NODE_MODEL_COMMANDS_REPEAT_H
 #define GS_NODE_MODEL_COMMANDS_REPEAT_H

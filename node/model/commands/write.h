@@ -54,6 +54,7 @@ struct gs_write_change {
     struct gs_precondition precondition;
     /* for GS_WRITE_OPS, an encoded list of `once` names to mark as used (gs_aggregate_use_names), or empty */
     struct gs_slice used_names;
+    struct gs_slice home; /* the region that gets the aggregate's home if the write succeeds, or empty */
     /* Set by the core. If the change removes bounded counters, the other regions spend their remaining rights
      * themselves. */
     bool leaves_shares;

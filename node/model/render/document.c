@@ -89,7 +89,7 @@ static void write_base64url(struct gs_slice bytes, struct gs_buffer *out) {
     }
 }
 
-int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out) {
+void gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out) {
     enum { FORMAT = 1 };
     bool has_context = context != NULL && context->count <= GS_TAG_ORIGINS_MAX;
     gs_buffer_append(out, etag, GS_ETAG_SIZE - 2);
@@ -106,11 +106,9 @@ int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t
         }
         gs_buffer_byte(out, '.');
         write_base64url(gs_slice_make(bytes.bytes, bytes.length), out);
-        out->failed = out->failed != 0 ? out->failed : bytes.failed;
         gs_buffer_close(&bytes);
     }
     gs_buffer_byte(out, '"');
-    return out->failed;
 }
 
 struct conflict_writer {
@@ -162,9 +160,8 @@ static int write_conflict(void *context, const struct gs_conflict *conflict) {
      */
     gs_json_clock(out, "detectedAt", detected != 0 ? detected : writer->document->updated);
     gs_json_end_object(out);
-    int failed = path.failed;
     gs_buffer_close(&path);
-    return failed;
+    return 0;
 }
 
 /* An origin's name as the name of a member. */
@@ -204,9 +201,8 @@ static int write_rights(void *context, const struct gs_rights *rights) {
         gs_json_int(out, "pool", rights->pool);
     }
     gs_json_end_object(out);
-    int failed = path.failed;
     gs_buffer_close(&path);
-    return failed;
+    return 0;
 }
 
 void gs_document_write_vector(const struct gs_context *context, struct gs_namer namer, struct gs_buffer *out) {
@@ -221,7 +217,7 @@ void gs_document_write_vector(const struct gs_context *context, struct gs_namer 
     gs_json_end_object(out);
 }
 
-static int write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
+static void write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
     gs_json_object(out, NULL);
     gs_json_slice(out, "aggregateType", document->type);
     gs_json_slice(out, "aggregateId", document->id);
@@ -231,22 +227,15 @@ static int write_open(const struct gs_document *document, struct gs_namer namer,
     gs_document_write_vector(document->is_volatile ? &nothing : gs_aggregate_context(document->aggregate), namer, out);
     gs_json_name(out, "state");
     const struct gs_aggregate *shown = document->shown != NULL ? document->shown : document->aggregate;
-    int error = gs_schema_write_json(document->schema, shown, out);
-    if (error != 0) {
-        return error;
-    }
+    gs_schema_write_json(document->schema, shown, out);
     const size_t state_end = out->length;
     gs_json_array(out, "conflicts");
     struct conflict_writer writer = {.document = document, .namer = namer, .out = out};
-    error = gs_aggregate_visit_conflicts(shown, write_conflict, &writer);
-    if (error != 0) {
-        return error;
-    }
+    gs_aggregate_visit_conflicts(shown, write_conflict, &writer);
     gs_json_end_array(out);
     struct rights_writer rights = {.namer = namer, .out = out};
-    error = document->is_volatile ? 0 : gs_aggregate_visit_rights(shown, write_rights, &rights);
-    if (error != 0) {
-        return error;
+    if (!document->is_volatile) {
+        gs_aggregate_visit_rights(shown, write_rights, &rights);
     }
     if (rights.any) {
         gs_json_end_object(out);
@@ -265,25 +254,23 @@ static int write_open(const struct gs_document *document, struct gs_namer namer,
         gs_json_text(out, "region", document->home);
         gs_json_end_object(out);
     }
-    return out->failed;
 }
 
-int gs_document_write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
+void gs_document_write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
     if (document->is_expired || !gs_aggregate_exists(document->aggregate) ||
         gs_aggregate_is_visible(document->aggregate)) {
-        return write_open(document, namer, out);
+        write_open(document, namer, out);
+        return;
     }
     struct gs_aggregate *empty = gs_aggregate_new(NULL);
     struct gs_document hidden = *document;
     hidden.shown = empty;
     hidden.is_expired = true;
-    const int error = empty != NULL ? write_open(&hidden, namer, out) : GS_ENOMEM;
+    write_open(&hidden, namer, out);
     gs_aggregate_free(empty);
-    return error;
 }
 
-int gs_document_write(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
-    int error = gs_document_write_open(document, namer, out);
+void gs_document_write(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out) {
+    gs_document_write_open(document, namer, out);
     gs_json_end_object(out);
-    return error != 0 ? error : out->failed;
 }

@@ -32,10 +32,10 @@ struct gs_document {
     struct gs_servers_part *ret_servers_part; /* receives offsets in the output, unless it is NULL */
 };
 
-/* Appends the whole object. GS_ENOMEM. */
-int gs_document_write(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out);
+/* Appends the whole object. */
+void gs_document_write(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out);
 /* The same without the closing brace: the caller adds members and closes it. */
-int gs_document_write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out);
+void gs_document_write_open(const struct gs_document *document, struct gs_namer namer, struct gs_buffer *out);
 /* Appends {"eu-west":12,…} of a causal context. */
 void gs_document_write_vector(const struct gs_context *context, struct gs_namer namer, struct gs_buffer *out);
 /* The causal context names the state exactly: equal contexts, equal states (G2). `key` is "type/id". */
@@ -48,7 +48,7 @@ uint64_t gs_document_aliases(const struct gs_schema *schema, const struct gs_agg
  * context, and one of more than GS_TAG_ORIGINS_MAX origins, is left out.
  *
  * A rename changes the document but not the state, so it must fail If-None-Match and pass If-Match and Base-Version.
- * Therefore `aliases`, unless 0, go into the token, as a last origin without events. GS_ENOMEM. */
-int gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out);
+ * Therefore `aliases`, unless 0, go into the token, as a last origin without events. */
+void gs_document_tag(const char *etag, const struct gs_context *context, uint64_t aliases, struct gs_buffer *out);
 
 #endif

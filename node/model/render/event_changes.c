@@ -29,7 +29,6 @@ void gs_render_event_ops(const struct gs_merged_runs *merges, const struct gs_ev
         shown.count = (uint32_t)(changes.length / sizeof *delta->changes);
     }
     gs_merges_write_delta(merges, &shown, out);
-    out->failed = changes.failed != 0 ? changes.failed : out->failed;
     gs_buffer_close(&changes);
 }
 

@@ -28,10 +28,6 @@ static const char *reason_of(int reason) {
 static void write_record(struct gs_slice bytes, struct gs_buffer *out) {
     size_t size = sodium_base64_ENCODED_LEN(bytes.length, sodium_base64_VARIANT_ORIGINAL);
     char *text = malloc(size);
-    if (text == NULL) {
-        out->failed = GS_ENOMEM;
-        return;
-    }
     sodium_bin2base64(text, size, bytes.bytes, bytes.length, sodium_base64_VARIANT_ORIGINAL);
     gs_json_text(out, "record", text);
     free(text);

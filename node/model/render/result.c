@@ -22,10 +22,17 @@ static void write_list(const struct gs_list_request *request, const struct gs_li
             gs_json_raw(out, NULL, result->views[i]->json);
         }
         gs_json_end_array(out);
+        if (request->ids_only) {
+            gs_json_array(out, "ids");
+            for (uint32_t i = 0; i < result->id_count; i++) {
+                gs_json_slice(out, NULL, result->ids[i]);
+            }
+            gs_json_end_array(out);
+        }
         if (request->with_names) {
             gs_json_array(out, "usedNames");
             for (uint32_t i = 0; i < result->view_count; i++) {
-                gs_json_raw(out, NULL, result->used_names[i]);
+                gs_json_raw(out, NULL, result->extras[i]);
             }
             gs_json_end_array(out);
         }

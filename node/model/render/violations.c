@@ -15,7 +15,6 @@ void gs_render_violations(const struct gs_violations *violations, struct gs_buff
         gs_json_text(out, "detail", violation->detail);
         gs_json_end_object(out);
     }
-    out->failed = out->failed != 0 ? out->failed : path.failed;
     gs_buffer_close(&path);
 }
 

@@ -677,9 +677,6 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
 
 static int read_seeds(const char *text, struct gs_serve_config *config, struct gs_problem *problem) {
     char *list = gs_arena_copy(&config->arena, text, strlen(text) + 1);
-    if (list == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, settings[SEEDS].name, "out of memory");
-    }
     char *rest = NULL;
     for (char *seed = strtok_r(list, ", ", &rest); seed != NULL; seed = strtok_r(NULL, ", ", &rest)) {
         if (config->seed_count == GS_SEEDS_MAX) {
@@ -1000,35 +997,32 @@ static int read_standby(const char *values[SETTING_COUNT], struct gs_serve_confi
 }
 
 /* BEFORE ‖ data directory ‖ AFTER */
-static int in_data_dir(struct gs_serve_config *config, const char *before, const char *after, const char **ret_text) {
+static void in_data_dir(struct gs_serve_config *config, const char *before, const char *after, const char **ret_text) {
     size_t size = strlen(before) + strlen(config->data_dir) + strlen(after) + 1;
     char *text = gs_arena_alloc(&config->arena, size);
-    if (text == NULL) {
-        return GS_ENOMEM;
-    }
     snprintf(text, size, "%s%s%s", before, config->data_dir, after);
     *ret_text = text;
-    return 0;
 }
 
-int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir) {
+void gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir) {
     config->data_dir = data_dir;
     config->has_default_store = config->has_default_store || config->database_url == NULL;
-    int error = config->database_url != NULL
-                    ? 0
-                    : in_data_dir(config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config->database_url);
-    return error != 0 ? error : in_data_dir(config, "", "/notes", &config->notes_directory);
+    if (config->database_url == NULL) {
+        in_data_dir(config, GS_STORE_DEFAULT_PREFIX, GS_STORE_DEFAULT_FILE, &config->database_url);
+    }
+    in_data_dir(config, "", "/notes", &config->notes_directory);
 }
 
-static int use_single_region_defaults(const char *values[SETTING_COUNT], struct gs_serve_config *config,
-                                      struct gs_problem *problem) {
+static void use_single_region_defaults(const char *values[SETTING_COUNT], struct gs_serve_config *config) {
     config->is_single_region = true;
     config->data_dir = values[DATA_DIR];
     values[REGION] = GS_SINGLE_REGION;
-    int error = is_set(values, KEY) ? 0 : in_data_dir(config, "", GS_SINGLE_REGION_KEY, &values[KEY_FILE]);
-    error = error != 0 || is_set(values, TRUST) ? error
-                                                : in_data_dir(config, "", GS_SINGLE_REGION_TRUST, &values[TRUST_FILE]);
-    return error == 0 ? 0 : gs_problem_set(problem, error, settings[DATA_DIR].name, "out of memory");
+    if (!is_set(values, KEY)) {
+        in_data_dir(config, "", GS_SINGLE_REGION_KEY, &values[KEY_FILE]);
+    }
+    if (!is_set(values, TRUST)) {
+        in_data_dir(config, "", GS_SINGLE_REGION_TRUST, &values[TRUST_FILE]);
+    }
 }
 
 /* Runs before the settings are validated, so that the log line about an invalid setting also names region and shard. */
@@ -1090,9 +1084,8 @@ int gs_serve_config_read_storage(int argc, char **argv, struct gs_serve_config *
     error =
         error != 0 ? error : read_file_or_text(values, KEY_FILE, KEY, &config->key_file, &config->key_text, problem);
     config->database_url = config->database_url != NULL ? config->database_url : values[DATABASE_URL];
-    if (error == 0 &&
-        gs_serve_config_set_data_dir(config, config->data_dir != NULL ? config->data_dir : values[DATA_DIR]) != 0) {
-        error = gs_problem_set(problem, GS_ENOMEM, settings[DATA_DIR].name, "out of memory");
+    if (error == 0) {
+        gs_serve_config_set_data_dir(config, config->data_dir != NULL ? config->data_dir : values[DATA_DIR]);
     }
     return error != 0 ? error : check_cluster(config, problem);
 }
@@ -1111,7 +1104,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     } else if (error == 0 && is_set(values, DATABASE_URL) &&
                (is_set(values, JWT_SECRET) || is_set(values, JWT_SECRET_FILE)) &&
                find_cluster_setting(values) == NULL) {
-        error = use_single_region_defaults(values, &config, problem);
+        use_single_region_defaults(values, &config);
     }
     identify_log(values);
     if (error == 0) {
@@ -1167,7 +1160,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
     config.witness_dir = values[WITNESS_DIR];
     config.database_url = values[DATABASE_URL];
     if (error == 0 && values[DATA_DIR] != NULL) {
-        error = gs_serve_config_set_data_dir(&config, values[DATA_DIR]);
+        gs_serve_config_set_data_dir(&config, values[DATA_DIR]);
     }
     error = error != 0 ? error : check_cluster(&config, problem);
     if (error != 0) {

@@ -129,8 +129,8 @@ void gs_serve_config_trim(int argc, char **argv);
 int gs_serve_config_check_environment(struct gs_problem *problem);
 /* True if a setting has the flag `--name`. */
 bool gs_serve_config_has_flag(const char *name);
-/* Sets the data directory, which is borrowed, and the paths that depend on it. GS_ENOMEM. */
-int gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);
+/* Sets the data directory, which is borrowed, and the paths that depend on it. */
+void gs_serve_config_set_data_dir(struct gs_serve_config *config, const char *data_dir);
 void gs_serve_config_close(struct gs_serve_config *config);
 
 #endif

@@ -40,7 +40,6 @@ static void write_list(const char *name, const char *list, struct gs_buffer *out
         gs_buffer_append(&text, items[i].bytes, items[i].length);
     }
     write_text(name, gs_contents_of(&text), out);
-    out->failed = out->failed != 0 ? out->failed : text.failed;
     gs_buffer_close(&text);
 }
 
@@ -70,8 +69,7 @@ static void write_retention(const struct gs_retention *retention, struct gs_buff
         }
     }
     gs_buffer_byte(&text, '\0');
-    write_list("GS_RETENTION", text.failed == 0 ? (const char *)text.bytes : NULL, out);
-    out->failed = out->failed != 0 ? out->failed : text.failed;
+    write_list("GS_RETENTION", (const char *)text.bytes, out);
     gs_buffer_close(&text);
 }
 
@@ -139,7 +137,7 @@ const char *gs_setup_report(struct gs_serve_config *config) {
     write_addresses(config, &out);
     gs_json_end_object(&out);
     gs_buffer_byte(&out, '\0');
-    const char *text = out.failed == 0 ? gs_arena_copy(&config->arena, out.bytes, out.length) : NULL;
+    const char *text = gs_arena_copy(&config->arena, out.bytes, out.length);
     gs_buffer_close(&out);
     return text;
 }

@@ -11,7 +11,7 @@
 
 #include "node/runtime/config/config.h"
 
-/* Returns the text, which lives in the arena of `config`, or NULL when out of memory. */
+/* Returns the text, which lives in the arena of `config`. */
 const char *gs_setup_report(struct gs_serve_config *config);
 
 #endif

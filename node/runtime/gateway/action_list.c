@@ -20,9 +20,7 @@ struct gs_action_list {
 
 struct gs_action_list *gs_action_list_new(void) {
     struct gs_action_list *list = calloc(1, sizeof *list);
-    if (list != NULL) {
-        pthread_mutex_init(&list->lock, NULL);
-    }
+    pthread_mutex_init(&list->lock, NULL);
     return list;
 }
 
@@ -62,23 +60,15 @@ static void copy_summary(const struct gs_action_summary *summary, uint8_t *bytes
     }
 }
 
-static int add(struct gs_action_list *list, const struct gs_action_summary *summary) {
+static void add(struct gs_action_list *list, const struct gs_action_summary *summary) {
     struct entry *entry = malloc(sizeof *entry + count_bytes(summary));
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     copy_summary(summary, entry->bytes, &entry->summary);
     entry->link = (struct gs_table_entry){.key = entry->summary.name};
-    const int error = gs_table_insert(&list->entries, &entry->link);
-    if (error != 0) {
-        free(entry);
-    }
-    return error;
+    gs_table_insert(&list->entries, &entry->link);
 }
 
 static int update(void *context, enum gs_action_change change, const struct gs_action_summary *summary) {
     struct gs_action_list *list = context;
-    int error = 0;
     pthread_mutex_lock(&list->lock);
     struct entry *old = (struct entry *)gs_table_find(&list->entries, summary->name);
     if (old != NULL && change == GS_ACTION_CALLED) {
@@ -88,10 +78,12 @@ static int update(void *context, enum gs_action_change change, const struct gs_a
             gs_table_remove(&list->entries, &old->link);
             free(old);
         }
-        error = change == GS_ACTION_DELETED ? 0 : add(list, summary);
+        if (change != GS_ACTION_DELETED) {
+            add(list, summary);
+        }
     }
     pthread_mutex_unlock(&list->lock);
-    return error;
+    return 0;
 }
 
 void gs_action_list_follow(struct gs_action_list *list, struct gs_core *core, bool starts) {
@@ -119,27 +111,19 @@ static int compare_names(const void *a, const void *b) {
     return gs_slice_compare(((const struct gs_action_summary *)a)->name, ((const struct gs_action_summary *)b)->name);
 }
 
-int gs_action_list_copy(struct gs_action_list *list, struct gs_arena *arena, struct gs_action_summary **ret_items,
-                        uint32_t *ret_count) {
+void gs_action_list_copy(struct gs_action_list *list, struct gs_arena *arena, struct gs_action_summary **ret_items,
+                         uint32_t *ret_count) {
     uint32_t count = 0;
     pthread_mutex_lock(&list->lock);
     struct gs_action_summary *items = gs_arena_alloc(arena, (list->entries.count + 1) * sizeof *items);
-    for (const struct gs_table_entry *link = gs_table_next(&list->entries, NULL); link != NULL && items != NULL;
+    for (const struct gs_table_entry *link = gs_table_next(&list->entries, NULL); link != NULL;
          link = gs_table_next(&list->entries, link)) {
         const struct gs_action_summary *summary = &((const struct entry *)link)->summary;
         uint8_t *bytes = gs_arena_alloc(arena, count_bytes(summary));
-        if (bytes != NULL) {
-            copy_summary(summary, bytes, &items[count++]);
-        } else {
-            items = NULL;
-        }
+        copy_summary(summary, bytes, &items[count++]);
     }
     pthread_mutex_unlock(&list->lock);
-    if (items == NULL) {
-        return GS_ENOMEM;
-    }
     qsort(items, count, sizeof *items, compare_names);
     *ret_items = items;
     *ret_count = count;
-    return 0;
 }

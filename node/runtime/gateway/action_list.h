@@ -9,7 +9,7 @@ struct gs_action_list;
 struct gs_core;
 struct gs_gateway;
 
-/* Returns NULL when out of memory. gs_action_list_free accepts NULL. */
+/* gs_action_list_free accepts NULL. */
 struct gs_action_list *gs_action_list_new(void);
 void gs_action_list_free(struct gs_action_list *list);
 /* Returns the gateway's list, borrowed. */
@@ -20,8 +20,8 @@ void gs_action_list_follow(struct gs_action_list *list, struct gs_core *core, bo
 
 uint32_t gs_action_list_count(struct gs_action_list *list);
 bool gs_action_list_has(struct gs_action_list *list, struct gs_slice name);
-/* Copies all actions into `arena`, sorted by name. Returns 0 or GS_ENOMEM. */
-int gs_action_list_copy(struct gs_action_list *list, struct gs_arena *arena, struct gs_action_summary **ret_items,
-                        uint32_t *ret_count);
+/* Copies all actions into `arena`, sorted by name. */
+void gs_action_list_copy(struct gs_action_list *list, struct gs_arena *arena, struct gs_action_summary **ret_items,
+                         uint32_t *ret_count);
 
 #endif

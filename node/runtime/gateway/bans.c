@@ -1,4 +1,5 @@
 #include "node/runtime/gateway/bans.h"
+#include "gossip/actor.h"
 #include "node/core/show/bans.h"
 #include "node/model/actor.h"
 
@@ -13,7 +14,7 @@
 struct entry {
     struct gs_slice id;
     struct gs_ban ban;
-    struct gs_actor_id actor; /* of the subject */
+    struct gs_actor_id actor; /* of the player whom it blocks */
     struct entry *next;       /* in its bucket of `by_actor` */
     uint8_t bytes[];
 };
@@ -27,16 +28,13 @@ struct gs_bans {
     uint32_t count, capacity;
     uint32_t sweep_at; /* at this count, long-expired bans are removed */
     atomic_uint generation;
-    bool stale; /* an update was lost; only the loop uses this flag */
 };
 
 struct gs_bans *gs_bans_new(void) {
     struct gs_bans *bans = calloc(1, sizeof *bans);
-    if (bans != NULL) {
-        pthread_mutex_init(&bans->lock, NULL);
-        atomic_init(&bans->generation, 1);
-        bans->sweep_at = GS_BANS_MAX;
-    }
+    pthread_mutex_init(&bans->lock, NULL);
+    atomic_init(&bans->generation, 1);
+    bans->sweep_at = GS_BANS_MAX;
     return bans;
 }
 
@@ -67,17 +65,25 @@ static struct gs_slice put_bytes(uint8_t **at, struct gs_slice from) {
     return copy;
 }
 
+/* A subject without the prefix also names a player, as in an access rule. */
+static struct gs_actor_id player_of(struct gs_slice subject) {
+    if (gs_actor_is_player(subject)) {
+        return gs_actor_id_from_name(subject);
+    }
+    struct gs_actor_id player;
+    memcpy(player.text, gs_player_from_name(subject).id, sizeof player.text);
+    return player;
+}
+
 static struct entry *new_entry(struct gs_slice id, const struct gs_ban *ban) {
     struct entry *entry = malloc(sizeof *entry + id.length + ban->subject.length + ban->reason.length + ban->by.length);
-    if (entry != NULL) {
-        uint8_t *at = entry->bytes;
-        entry->ban = *ban;
-        entry->actor = gs_actor_id_from_name(ban->subject);
-        entry->id = put_bytes(&at, id);
-        entry->ban.subject = put_bytes(&at, ban->subject);
-        entry->ban.reason = put_bytes(&at, ban->reason);
-        entry->ban.by = put_bytes(&at, ban->by);
-    }
+    uint8_t *at = entry->bytes;
+    entry->ban = *ban;
+    entry->actor = player_of(ban->subject);
+    entry->id = put_bytes(&at, id);
+    entry->ban.subject = put_bytes(&at, ban->subject);
+    entry->ban.reason = put_bytes(&at, ban->reason);
+    entry->ban.by = put_bytes(&at, ban->by);
     return entry;
 }
 
@@ -137,22 +143,18 @@ static void sweep(struct gs_bans *bans, uint64_t now_ms) {
     bans->sweep_at = kept + kept / 8 > GS_BANS_MAX ? kept + kept / 8 : GS_BANS_MAX;
 }
 
-static int reserve_entry(struct gs_bans *bans, uint64_t now_ms) {
+static void reserve_entry(struct gs_bans *bans, uint64_t now_ms) {
     bans->by_actor = bans->by_actor != NULL ? bans->by_actor : calloc(BUCKETS, sizeof(struct entry *));
-    if (bans->by_actor == NULL) {
-        return GS_ENOMEM;
-    }
     if (bans->count >= bans->sweep_at) {
         sweep(bans, now_ms);
     }
-    return gs_array_grow(NULL, &bans->entries, bans->count, &bans->capacity, 64, sizeof(struct entry *));
+    gs_array_grow(NULL, &bans->entries, bans->count, &bans->capacity, 64, sizeof(struct entry *));
 }
 
 /* Under the lock. */
-static int put(struct gs_bans *bans, struct gs_slice id, struct entry *fresh, uint64_t now_ms) {
-    int error = fresh != NULL ? reserve_entry(bans, now_ms) : 0;
-    if (error != 0) {
-        return error;
+static void put(struct gs_bans *bans, struct gs_slice id, struct entry *fresh, uint64_t now_ms) {
+    if (fresh != NULL) {
+        reserve_entry(bans, now_ms);
     }
     uint32_t place = place_of(bans, id);
     struct entry *old = entry_at(bans, place, id);
@@ -171,22 +173,14 @@ static int put(struct gs_bans *bans, struct gs_slice id, struct entry *fresh, ui
     if (old != NULL) {
         free_entry(bans, old);
     }
-    return 0;
 }
 
-int gs_bans_put(struct gs_bans *bans, struct gs_slice id, const struct gs_ban *ban, uint64_t now_ms) {
+void gs_bans_put(struct gs_bans *bans, struct gs_slice id, const struct gs_ban *ban, uint64_t now_ms) {
     struct entry *fresh = ban->banned ? new_entry(id, ban) : NULL;
-    if (ban->banned && fresh == NULL) {
-        return GS_ENOMEM;
-    }
     pthread_mutex_lock(&bans->lock);
-    int error = put(bans, id, fresh, now_ms);
-    atomic_fetch_add(&bans->generation, error == 0 ? 1 : 0);
+    put(bans, id, fresh, now_ms);
+    atomic_fetch_add(&bans->generation, 1);
     pthread_mutex_unlock(&bans->lock);
-    if (error != 0) {
-        free(fresh);
-    }
-    return error;
 }
 
 struct following {
@@ -196,29 +190,25 @@ struct following {
 
 static int on_ban(void *context, struct gs_slice id, const struct gs_ban *ban) {
     const struct following *following = context;
-    return gs_bans_put(following->bans, id, ban, following->now_ms);
+    gs_bans_put(following->bans, id, ban, following->now_ms);
+    return 0;
 }
 
 /* Requests see the old table until the new one is whole. */
-static int read_all(struct gs_bans *bans, const struct gs_core *core, uint64_t now_ms) {
+static void read_all(struct gs_bans *bans, const struct gs_core *core, uint64_t now_ms) {
     struct gs_bans fresh = {.lock = PTHREAD_MUTEX_INITIALIZER, .sweep_at = GS_BANS_MAX};
     struct following following = {.bans = &fresh, .now_ms = now_ms};
-    int error = gs_core_visit_bans(core, (struct gs_slice){0}, on_ban, &following);
-    if (error == 0) {
-        pthread_mutex_lock(&bans->lock);
-        clear(bans);
-        bans->entries = fresh.entries;
-        bans->by_actor = fresh.by_actor;
-        bans->count = fresh.count;
-        bans->capacity = fresh.capacity;
-        bans->sweep_at = fresh.sweep_at;
-        atomic_fetch_add(&bans->generation, 1);
-        pthread_mutex_unlock(&bans->lock);
-    } else {
-        clear(&fresh);
-    }
+    (void)gs_core_visit_bans(core, (struct gs_slice){0}, on_ban, &following);
+    pthread_mutex_lock(&bans->lock);
+    clear(bans);
+    bans->entries = fresh.entries;
+    bans->by_actor = fresh.by_actor;
+    bans->count = fresh.count;
+    bans->capacity = fresh.capacity;
+    bans->sweep_at = fresh.sweep_at;
+    atomic_fetch_add(&bans->generation, 1);
+    pthread_mutex_unlock(&bans->lock);
     pthread_mutex_destroy(&fresh.lock);
-    return error;
 }
 
 void gs_bans_follow(struct gs_bans *bans, const struct gs_core *core, const struct gs_update *update, bool starts,
@@ -226,15 +216,14 @@ void gs_bans_follow(struct gs_bans *bans, const struct gs_core *core, const stru
     static const char before[] = GS_BAN_TYPE "/";
     const size_t length = sizeof before - 1;
     struct following following = {.bans = bans, .now_ms = now_ms};
-    if (starts || bans->stale) {
-        bans->stale = read_all(bans, core, now_ms) != 0;
+    if (starts) {
+        read_all(bans, core, now_ms);
         return;
     }
     for (uint32_t i = 0; i < update->publish_count; i++) {
         struct gs_slice key = update->publishes[i].key;
-        if (key.length > length && memcmp(key.bytes, before, length) == 0 &&
-            gs_core_visit_bans(core, gs_slice_make(key.bytes + length, key.length - length), on_ban, &following) != 0) {
-            bans->stale = true;
+        if (key.length > length && memcmp(key.bytes, before, length) == 0) {
+            (void)gs_core_visit_bans(core, gs_slice_make(key.bytes + length, key.length - length), on_ban, &following);
         }
     }
 }
@@ -253,59 +242,74 @@ uint64_t gs_bans_until(struct gs_bans *bans, struct gs_slice subject) {
     return until_ms;
 }
 
-static int copy_text(struct gs_arena *arena, struct gs_slice *text) {
+static void copy_text(struct gs_arena *arena, struct gs_slice *text) {
     const void *copy = gs_arena_copy(arena, text->bytes, text->length);
     *text = gs_slice_make(copy, text->length);
-    return copy != NULL ? 0 : GS_ENOMEM;
 }
 
-static int copy_ban(struct gs_arena *arena, const struct gs_ban *ban, struct gs_ban *ret_ban) {
+static void copy_ban(struct gs_arena *arena, const struct gs_ban *ban, struct gs_ban *ret_ban) {
     *ret_ban = *ban;
-    int error = copy_text(arena, &ret_ban->subject);
-    error = error != 0 ? error : copy_text(arena, &ret_ban->reason);
-    return error != 0 ? error : copy_text(arena, &ret_ban->by);
+    copy_text(arena, &ret_ban->subject);
+    copy_text(arena, &ret_ban->reason);
+    copy_text(arena, &ret_ban->by);
 }
 
-int gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, uint64_t now_ms, struct gs_arena *arena,
-                 struct gs_ban **ret_bans, uint32_t *ret_count, bool *ret_more) {
+void gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, uint64_t now_ms, struct gs_arena *arena,
+                  struct gs_ban **ret_bans, uint32_t *ret_count, bool *ret_more) {
     struct gs_ban *found = gs_arena_alloc(arena, limit * sizeof *found);
     uint32_t count = 0;
-    int error = found != NULL ? 0 : GS_ENOMEM;
     pthread_mutex_lock(&bans->lock);
     uint32_t place = place_of(bans, after);
     place += entry_at(bans, place, after) != NULL ? 1 : 0;
-    for (; error == 0 && place < bans->count; place++) {
+    for (; place < bans->count; place++) {
         const struct gs_ban *ban = &bans->entries[place]->ban;
         if (ban->until_ms > now_ms) {
             if (count == limit) {
                 break;
             }
-            error = copy_ban(arena, ban, &found[count++]);
+            copy_ban(arena, ban, &found[count++]);
         }
     }
     bool more = place < bans->count;
     pthread_mutex_unlock(&bans->lock);
-    if (error == 0) {
-        *ret_bans = found;
-        *ret_count = count;
-        *ret_more = more;
+    *ret_bans = found;
+    *ret_count = count;
+    *ret_more = more;
+}
+
+/* Under the lock. Of the bans that block the player, this is the one that ends last. */
+static const struct entry *last_of_player(const struct gs_bans *bans, const struct gs_actor_id *player) {
+    const struct entry *last = NULL;
+    for (const struct entry *entry = bans->count > 0 ? *bucket_of(bans, player) : NULL; entry != NULL;
+         entry = entry->next) {
+        if (memcmp(entry->actor.text, player->text, sizeof player->text) == 0 &&
+            (last == NULL || entry->ban.until_ms > last->ban.until_ms)) {
+            last = entry;
+        }
     }
-    return error;
+    return last;
+}
+
+uint64_t gs_bans_until_by_player_id(struct gs_bans *bans, struct gs_slice subject) {
+    const struct gs_actor_id player = gs_actor_id_from_name(subject);
+    pthread_mutex_lock(&bans->lock);
+    const struct entry *entry = last_of_player(bans, &player);
+    const uint64_t until_ms = entry != NULL ? entry->ban.until_ms : 0;
+    pthread_mutex_unlock(&bans->lock);
+    return until_ms;
 }
 
 int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                               struct gs_ban *ret_ban) {
-    const struct gs_actor_id actor = gs_actor_id_from_name(subject);
-    int error = GS_ENOTFOUND;
+    const struct gs_actor_id player = gs_actor_id_from_name(subject);
     pthread_mutex_lock(&bans->lock);
-    const struct entry *entry = bans->count > 0 ? *bucket_of(bans, &actor) : NULL;
-    for (; entry != NULL && error == GS_ENOTFOUND; entry = entry->next) {
-        if (memcmp(entry->actor.text, actor.text, sizeof actor.text) == 0 && entry->ban.until_ms > now_ms) {
-            error = copy_ban(arena, &entry->ban, ret_ban);
-        }
+    const struct entry *entry = last_of_player(bans, &player);
+    const bool in_force = entry != NULL && entry->ban.until_ms > now_ms;
+    if (in_force) {
+        copy_ban(arena, &entry->ban, ret_ban);
     }
     pthread_mutex_unlock(&bans->lock);
-    return error;
+    return in_force ? 0 : GS_ENOTFOUND;
 }
 
 int gs_bans_find(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
@@ -315,9 +319,11 @@ int gs_bans_find(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms,
     pthread_mutex_lock(&bans->lock);
     const struct entry *entry = entry_at(bans, place_of(bans, id), id);
     bool in_force = entry != NULL && entry->ban.until_ms > now_ms;
-    int error = in_force ? copy_ban(arena, &entry->ban, ret_ban) : GS_ENOTFOUND;
+    if (in_force) {
+        copy_ban(arena, &entry->ban, ret_ban);
+    }
     pthread_mutex_unlock(&bans->lock);
-    return error;
+    return in_force ? 0 : GS_ENOTFOUND;
 }
 
 bool gs_bans_are_full(struct gs_bans *bans, uint64_t now_ms) {

@@ -19,16 +19,14 @@ enum {
 
 struct gs_bans;
 
-/* Returns an empty table of bans, or NULL when out of memory. gs_bans_free accepts NULL. */
+/* Returns an empty table of bans. gs_bans_free accepts NULL. */
 struct gs_bans *gs_bans_new(void);
 void gs_bans_free(struct gs_bans *bans);
 
-/* Stores a copy of `ban` under `id` (gs_ban_id), replacing any earlier entry. A lifted ban removes the entry. Returns
- * 0, or GS_ENOMEM without changing the table. */
-int gs_bans_put(struct gs_bans *bans, struct gs_slice id, const struct gs_ban *ban, uint64_t now_ms);
+/* Stores a copy of `ban` under `id` (gs_ban_id), replacing any earlier entry. A lifted ban removes the entry. */
+void gs_bans_put(struct gs_bans *bans, struct gs_slice id, const struct gs_ban *ban, uint64_t now_ms);
 /* Copies the bans that changed in `update` from the core into the table. The node's event loop calls this after each
- * step of the core. `starts` marks the core's first step, which reloads all bans. If memory runs out, the next call
- * reloads them all. */
+ * step of the core. `starts` marks the core's first step, which reloads all bans. */
 void gs_bans_follow(struct gs_bans *bans, const struct gs_core *core, const struct gs_update *update, bool starts,
                     uint64_t now_ms);
 
@@ -37,17 +35,18 @@ void gs_bans_follow(struct gs_bans *bans, const struct gs_core *core, const stru
 unsigned gs_bans_generation(const struct gs_bans *bans);
 /* Returns the end of the subject's ban, which may be in the past or GS_BAN_FOR_EVER, or 0 if there is no ban. */
 uint64_t gs_bans_until(struct gs_bans *bans, struct gs_slice subject);
+/* The same for the player of `player:PLAYER_ID` or `player:SUB`. A ban of either form blocks the player, with or
+ * without the prefix, and the one that ends last counts. */
+uint64_t gs_bans_until_by_player_id(struct gs_bans *bans, struct gs_slice subject);
 
 /* Copies a page of the bans in force at `now_ms` into the arena, sorted by id. The page begins after the id `after`, or
- * at the first ban if `after` is empty. `limit` must be 1 to GS_BANS_PAGE_MAX. Sets `*ret_more` if more bans follow.
- * Returns 0 or GS_ENOMEM. */
-int gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, uint64_t now_ms, struct gs_arena *arena,
-                 struct gs_ban **ret_bans, uint32_t *ret_count, bool *ret_more);
-/* Finds the subject's ban, if one is in force at `now_ms`. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
+ * at the first ban if `after` is empty. `limit` must be 1 to GS_BANS_PAGE_MAX. Sets `*ret_more` if more bans follow. */
+void gs_bans_list(struct gs_bans *bans, struct gs_slice after, uint32_t limit, uint64_t now_ms, struct gs_arena *arena,
+                  struct gs_ban **ret_bans, uint32_t *ret_count, bool *ret_more);
+/* Finds the subject's ban, if one is in force at `now_ms`. Returns 0 or GS_ENOTFOUND. */
 int gs_bans_find(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                  struct gs_ban *ret_ban);
-/* Finds a ban in force at `now_ms` for a `subject` of the form `player:PLAYER_ID`. It also
- * finds a ban that names the player by token subject, as `player:SUB`. Returns 0, GS_ENOTFOUND or GS_ENOMEM. */
+/* The same for the ban whose end gs_bans_until_by_player_id returns. */
 int gs_bans_find_by_player_id(struct gs_bans *bans, struct gs_slice subject, uint64_t now_ms, struct gs_arena *arena,
                               struct gs_ban *ret_ban);
 /* Returns true if GS_BANS_MAX bans are in force. */

@@ -44,15 +44,9 @@ struct gs_causal_gate {
 
 struct gs_causal_gate *gs_causal_gate_new(void) {
     struct gs_causal_gate *gate = calloc(1, sizeof *gate);
-    if (gate == NULL) {
-        return NULL;
-    }
     pthread_mutex_init(&gate->lock, NULL);
     gs_signal_init(&gate->opened_signal);
-    if (gs_causal_gate_announce(gate, NULL, 0) != 0) {
-        gs_causal_gate_free(gate);
-        return NULL;
-    }
+    gs_causal_gate_announce(gate, NULL, 0);
     return gate;
 }
 
@@ -157,11 +151,8 @@ void gs_causal_token_write(const struct gs_causal_head *heads, uint32_t count, b
     sodium_bin2base64(ret_token, sodium_base64_encoded_len(length, BASE64), bytes, length, BASE64);
 }
 
-int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_head *heads, uint32_t count) {
+void gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_head *heads, uint32_t count) {
     struct gs_causal_head *copy = malloc((count + 1) * sizeof *copy);
-    if (copy == NULL) {
-        return GS_ENOMEM;
-    }
     if (count > 0) {
         memcpy(copy, heads, count * sizeof *copy);
     }
@@ -173,18 +164,15 @@ int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_
     gate->token_length = strlen(gate->token);
     pthread_mutex_unlock(&gate->lock);
     free(old);
-    return 0;
 }
 
 void gs_causal_gate_open(struct gs_causal_gate *gate) {
     pthread_mutex_lock(&gate->lock);
     struct gs_causal_head *copy = malloc((gate->announced_count + 1) * sizeof *copy);
-    if (copy != NULL) { /* else who waits goes on waiting until the next commit */
-        memcpy(copy, gate->announced, gate->announced_count * sizeof *copy);
-        free(gate->opened);
-        gate->opened = copy;
-        gate->opened_count = gate->announced_count;
-    }
+    memcpy(copy, gate->announced, gate->announced_count * sizeof *copy);
+    free(gate->opened);
+    gate->opened = copy;
+    gate->opened_count = gate->announced_count;
     gate->is_awaited = false;
     pthread_mutex_unlock(&gate->lock);
     gs_signal_raise(&gate->opened_signal);
@@ -286,7 +274,8 @@ void gs_causal_gate_set_merges(struct gs_causal_gate *gate, const struct gs_merg
     if (version == 0 || version != gate->merges_version) {
         gs_arena_close(&gate->merges_arena);
         gate->merges = NULL;
-        gate->merges_version = gs_merges_copy(merges, &gate->merges_arena, &gate->merges) == 0 ? version : 0;
+        gs_merges_copy(merges, &gate->merges_arena, &gate->merges);
+        gate->merges_version = version;
     }
     pthread_mutex_unlock(&gate->lock);
 }

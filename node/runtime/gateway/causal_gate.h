@@ -61,7 +61,6 @@ struct gs_causal_lag {
     } regions[GS_CAUSAL_LAG_REGIONS_MAX];
 };
 
-/* NULL when out of memory. */
 struct gs_causal_gate *gs_causal_gate_new(void);
 /* Nobody may be inside any more. NULL is allowed. */
 void gs_causal_gate_free(struct gs_causal_gate *gate);
@@ -73,8 +72,8 @@ void gs_causal_gate_set_lineage(struct gs_causal_gate *gate, const struct gs_lin
 struct gs_shard gs_causal_gate_shard(const struct gs_causal_gate *gate);
 
 /* The node has stored this (sorted by origin, copied); only the first GS_CAUSAL_ORIGINS_MAX go into tokens. Tokens say
- * so from now on. Out of memory, everything stays as it was. GS_ENOMEM. */
-int gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_head *heads, uint32_t count);
+ * so from now on. */
+void gs_causal_gate_announce(struct gs_causal_gate *gate, const struct gs_causal_head *heads, uint32_t count);
 /* The views show what was announced: who waits for it is let in. */
 void gs_causal_gate_open(struct gs_causal_gate *gate);
 /* Nobody waits any longer: those who do get GS_ESHUTDOWN. */
@@ -117,8 +116,8 @@ bool gs_causal_gate_is_lost(struct gs_causal_gate *gate, const struct gs_causal_
                             struct gs_causal_token *rest);
 
 /* Copies the list of merges (globalstate/merges.h), unless the last call had the same nonzero `version`. Call it before
- * announcing their events. An event counts as present if its copy is open, and no earlier write of its origin is lost.
- * Out of memory, no copy counts until the next call. */
+ * announcing their events. An event counts as present if its copy is open, and no earlier write of its origin is
+ * lost. */
 void gs_causal_gate_set_merges(struct gs_causal_gate *gate, const struct gs_merged_runs *merges, uint64_t version);
 
 enum gs_translation {

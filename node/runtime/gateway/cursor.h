@@ -87,7 +87,7 @@ int gs_cursor_check_event(struct gs_history_reader *reader, const gs_origin *ori
  * but may have another order of records. If the events do not precede the position, the cursor counts as foreign. */
 int gs_cursor_check(struct gs_cursor *cursor, struct gs_history_reader *reader);
 /* Finds the position at which to continue in the log of `reader`. Returns GS_EGONE if retention has removed later
- * events, or GS_EINVAL if the cursor is beyond the log's end; other errors are GS_ECORRUPT, GS_EIO and GS_ENOMEM. */
+ * events, or GS_EINVAL if the cursor is beyond the log's end; other errors are GS_ECORRUPT and GS_EIO. */
 int gs_cursor_find(const struct gs_cursor *cursor, const struct gs_cursor_log *log, struct gs_history_reader *reader,
                    uint64_t *ret_position, uint64_t *ret_event);
 /* Finds the log position at which a cursor continues, like gs_cursor_find, for a caller that reads only some aggregate

@@ -3,7 +3,6 @@
 #include "node/base/assertion.h"
 #include "node/base/table.h"
 #include "node/core/core.h"
-#include "node/core/log/sharing.h"
 #include "node/core/show/commit_views.h"
 
 #include <pthread.h>
@@ -36,11 +35,9 @@ struct gs_followed {
 
 struct gs_followed *gs_followed_new(void) {
     struct gs_followed *followed = calloc(1, sizeof *followed);
-    if (followed != NULL) {
-        pthread_mutex_init(&followed->lock, NULL);
-        randombytes_buf(followed->names.secret, sizeof followed->names.secret);
-        randombytes_buf(followed->prefixes.secret, sizeof followed->prefixes.secret);
-    }
+    pthread_mutex_init(&followed->lock, NULL);
+    randombytes_buf(followed->names.secret, sizeof followed->names.secret);
+    randombytes_buf(followed->prefixes.secret, sizeof followed->prefixes.secret);
     return followed;
 }
 
@@ -68,24 +65,19 @@ struct gs_follow *gs_followed_add(struct gs_followed *followed, struct gs_slice 
     GS_ASSERT(length <= KEY_MAX);
     struct gs_table_entry *existing = NULL;
     struct gs_follow *follow = calloc(1, sizeof *follow + length);
-    if (follow == NULL) {
-        return NULL;
-    }
     follow->entry.key = gs_slice_make(memcpy(follow->key, type.bytes, type.length), length);
     follow->key[type.length] = '/';
     memcpy(follow->key + type.length + 1, id.bytes, id.length);
     follow->is_prefix = is_prefix;
     pthread_mutex_lock(&followed->lock);
-    if (gs_table_insert_new(is_prefix ? &followed->prefixes : &followed->names, &follow->entry, &existing) != 0 ||
-        existing != NULL) {
+    gs_table_insert_new(is_prefix ? &followed->prefixes : &followed->names, &follow->entry, &existing);
+    if (existing != NULL) {
         free(follow);
         follow = (struct gs_follow *)existing;
     }
-    if (follow != NULL) {
-        follow->references++;
-        follow->needing_all += needs_all ? 1 : 0;
-        followed->prefix_counts[length] += is_prefix ? 1 : 0;
-    }
+    follow->references++;
+    follow->needing_all += needs_all ? 1 : 0;
+    followed->prefix_counts[length] += is_prefix ? 1 : 0;
     pthread_mutex_unlock(&followed->lock);
     return follow;
 }
@@ -122,24 +114,16 @@ static size_t find_limit(struct gs_followed *followed, struct gs_slice key) {
     return limit;
 }
 
-bool gs_followed_is_delayed(struct gs_followed *followed, const struct gs_core *core) {
-    for (uint32_t i = 0;; i++) {
-        const struct gs_slice key = gs_sharing_key(core, i);
-        if (key.length == 0 || find_limit(followed, key) > 0) {
-            return key.length > 0;
-        }
-    }
-}
-
 void gs_followed_render(struct gs_followed *followed, struct gs_core *core) {
     size_t bytes = 0;
     drop_views(followed);
     for (uint32_t i = 0; bytes < COMMIT_BYTES_MAX; i++) {
         const struct gs_slice key = gs_core_commit_key(core, i);
-        if (key.length == 0 || gs_array_grow(NULL, (void *)&followed->views, followed->view_count,
-                                             &followed->view_capacity, 16, sizeof(struct gs_view *)) != 0) {
+        if (key.length == 0) {
             return;
         }
+        gs_array_grow(NULL, (void *)&followed->views, followed->view_count, &followed->view_capacity, 16,
+                      sizeof(struct gs_view *));
         const size_t limit = find_limit(followed, key);
         struct gs_view *view = limit > 0 ? gs_core_commit_view(core, i, limit) : NULL;
         if (view != NULL) {

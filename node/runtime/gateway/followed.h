@@ -12,20 +12,16 @@ struct gs_follow;
 struct gs_followed;
 struct gs_update;
 
-/* Returns NULL when out of memory. */
 struct gs_followed *gs_followed_new(void);
 /* Every result of gs_followed_add must have been removed. NULL is allowed. */
 void gs_followed_free(struct gs_followed *followed);
 
 /* Follows an aggregate, or all of a type whose ids begin with `id`. Unless the caller `needs_all` fields, only small
- * states are rendered. Returns a reference for gs_followed_remove, or NULL when out of memory. Any thread may call
- * these two functions. */
+ * states are rendered. Returns a reference for gs_followed_remove. Any thread may call these two functions. */
 struct gs_follow *gs_followed_add(struct gs_followed *followed, struct gs_slice type, struct gs_slice id,
                                   bool is_prefix, bool needs_all);
 void gs_followed_remove(struct gs_followed *followed, struct gs_follow *follow, bool needs_all);
 
-/* True if the core delays a change of a followed aggregate to share a commit (node/core/log/sharing.h). */
-bool gs_followed_is_delayed(struct gs_followed *followed, const struct gs_core *core);
 /* The loop calls this after it has passed a commit to the store, and before the core's next step. */
 void gs_followed_render(struct gs_followed *followed, struct gs_core *core);
 /* The loop calls this before it publishes any update. If the update's commit `is_stored`, this adds the rendered views

@@ -4,15 +4,15 @@
 #include "node/base/clock.h"
 #include "node/base/system/queue_delay.h"
 #include "node/insight/feed.h"
+#include "node/model/if_small.h"
 #include "node/runtime/gateway/action_list.h"
 #include "node/runtime/gateway/admission.h"
 #include "node/runtime/gateway/bans.h"
-#include "node/runtime/gateway/gateway_load.h"
 #include "node/runtime/gateway/gateway_loop.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/runtime/gateway/gather.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/gateway/overload.h"
-#include "node/runtime/gateway/pacing.h"
 #include "node/runtime/gateway/public_types.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/runtime/health/pulse.h"
@@ -42,7 +42,6 @@ struct gs_gateway {
     int64_t full_until_ms;
     uint64_t shed_count, sampled_shed_count;
     struct gs_gather gather;
-    struct gs_pacing pacing;
     struct gs_pulse pulse;
     struct gs_node_status status;
     _Atomic uint64_t catching_up_since_ms;
@@ -66,9 +65,6 @@ struct gs_gateway {
 struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[16], void (*wake)(void *context),
                                   void *context) {
     struct gs_gateway *gateway = calloc(1, sizeof *gateway);
-    if (gateway == NULL) {
-        return NULL;
-    }
     gateway->queue = calloc(GS_CORE_COMMANDS_MAX, sizeof *gateway->queue);
     gateway->cache = gs_view_cache_new(cache_bytes_max, secret);
     gateway->causal_gate = gs_causal_gate_new();
@@ -78,21 +74,6 @@ struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[1
     gateway->renames = gs_rename_table_new();
     gateway->news = gs_news_new();
     gateway->history = gs_history_pool_new();
-    if (gateway->queue == NULL || gateway->cache == NULL || gateway->causal_gate == NULL || gateway->bans == NULL ||
-        gateway->public_types == NULL || gateway->renames == NULL || gateway->history == NULL ||
-        gateway->news == NULL || gateway->actions == NULL) {
-        gs_news_free(gateway->news);
-        gs_public_types_free(gateway->public_types);
-        gs_rename_table_free(gateway->renames);
-        gs_bans_free(gateway->bans);
-        gs_action_list_free(gateway->actions);
-        gs_causal_gate_free(gateway->causal_gate);
-        gs_history_pool_free(gateway->history);
-        gs_view_cache_free(gateway->cache);
-        free(gateway->queue);
-        free(gateway);
-        return NULL;
-    }
     pthread_mutex_init(&gateway->lock, NULL);
     gs_admission_init(&gateway->admission);
     gs_causal_gate_set_wake(gateway->causal_gate, wake, context);
@@ -152,8 +133,7 @@ static bool must_wait_in_front(const struct gs_gateway *gateway, const struct gs
 /* 0, or why the command is not taken. */
 static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool *ret_wakes) {
     struct gs_pending_command *call = command->owner;
-    const uint64_t now_us = gs_mono_us();
-    const int64_t now_ms = (int64_t)(now_us / 1000);
+    const int64_t now_ms = (int64_t)gs_mono_ms();
     int error = 0;
     call->waiting.is_player = command->player.length > 0;
     pthread_mutex_lock(&gateway->lock);
@@ -167,13 +147,10 @@ static int enqueue(struct gs_gateway *gateway, struct gs_command *command, bool 
         gateway->admission.refused += call->waiting.will_retry ? 0 : 1;
         error = gs_command_shed(command);
     } else {
-        if (call->may_be_paced && command->kind == GS_COMMAND_WRITE && gateway->admission.waiting > 0) {
-            gs_pacing_note_overlap(&gateway->pacing, now_us);
-        }
         gs_admission_enter(&gateway->admission, &call->waiting, now_ms);
         gateway->queue[(gateway->head + gateway->count) % GS_CORE_COMMANDS_MAX] = command;
         gateway->count++;
-        *ret_wakes = gs_gather_add(&gateway->gather, command, call->may_be_paced);
+        *ret_wakes = gs_gather_add(&gateway->gather, command);
     }
     pthread_mutex_unlock(&gateway->lock);
     return error;
@@ -344,8 +321,7 @@ uint32_t gs_gateway_take(struct gs_gateway *gateway, struct gs_command **ret_com
 
 bool gs_gateway_gather(struct gs_gateway *gateway, bool enabled) {
     pthread_mutex_lock(&gateway->lock);
-    const bool paces = gs_pacing_end_interval(&gateway->pacing, gs_mono_us()) && enabled;
-    bool wakes = gs_gather_expect(&gateway->gather, enabled ? gateway->admission.waiting : 0, paces);
+    bool wakes = gs_gather_expect(&gateway->gather, enabled ? gateway->admission.waiting : 0);
     bool gathers = gateway->gather.wanted > 0;
     pthread_mutex_unlock(&gateway->lock);
     if (wakes) {
@@ -409,7 +385,8 @@ struct gs_view *gs_gateway_cached_view(struct gs_gateway *gateway, struct gs_sli
     key[type.length] = '/';
     memcpy(key + type.length + 1, id.bytes, id.length);
     struct gs_view *view = gs_view_cache_get(gateway->cache, gs_slice_make(key, type.length + 1 + id.length));
-    if (view != NULL && is_current(view) && (fields->count == 0 || view->json.length < GS_VIEW_LARGE)) {
+    const bool wants_all = fields->count == 0 && !gs_fields_are_if_small(fields);
+    if (view != NULL && is_current(view) && (wants_all || view->json.length < GS_VIEW_LARGE)) {
         return view;
     }
     gs_view_release(view);
@@ -424,10 +401,6 @@ struct gs_view *gs_gateway_view_from(struct gs_gateway *gateway, struct gs_slice
         return view;
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
-    if (command == NULL) {
-        *ret_error = GS_ENOMEM;
-        return NULL;
-    }
     struct gs_read_key wanted = {.aggregate_type = type, .aggregate_id = id};
     command->request.read.keys = &wanted;
     command->request.read.count = 1;

@@ -7,7 +7,7 @@
 #include "node/runtime/gateway/view_cache.h"
 #include "node/runtime/idempotency/old_requests.h"
 
-/* `wake` is called from request threads when commands wait: it must only nudge the loop. NULL when out of memory. */
+/* `wake` is called from request threads when commands wait: it must only nudge the loop. */
 struct gs_gateway *gs_gateway_new(size_t cache_bytes_max, const uint8_t secret[16], void (*wake)(void *context),
                                   void *context);
 /* No thread may be inside a call any more. */
@@ -16,7 +16,8 @@ void gs_gateway_free(struct gs_gateway *gateway);
 /* How long the oldest call may have waited, beside what the store needs, before new ones are refused (admission.h). */
 void gs_gateway_set_target(struct gs_gateway *gateway, uint32_t target_ms);
 
-/* From now on what request threads wait for a processor counts, too (pulse.h); once. `priority`: theirs. GS_ENOMEM. */
+/* From now on what request threads wait for a processor counts, too (pulse.h); once. `priority`: theirs. Returns
+ * GS_ENOMEM if the thread cannot start. */
 int gs_gateway_start_pulse(struct gs_gateway *gateway, const struct gs_priority *priority);
 
 /* A commit of `bytes` took the store `took_ms` (admission.h). */

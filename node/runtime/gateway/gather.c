@@ -13,9 +13,8 @@ static bool claim_wake(struct gs_gather *gather) {
     return wakes;
 }
 
-bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command, bool may_be_paced) {
-    bool may_wait =
-        command->kind == GS_COMMAND_WRITE && command->request.write.count > 0 && (may_be_paced || !gather->paces);
+bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command) {
+    bool may_wait = command->kind == GS_COMMAND_WRITE && command->request.write.count > 0;
     uint64_t events = may_wait ? command->request.write.count : GS_GATHER_EVENTS_MAX;
     gather->queued = (uint32_t)least(gather->queued + events, GS_GATHER_EVENTS_MAX);
     return claim_wake(gather);
@@ -23,15 +22,10 @@ bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command, b
 
 /* With half of the callers in each commit, the fronts serve one half while the store syncs the other. The threshold is
  * always below the number of callers, so that one slow caller does not delay the others. */
-bool gs_gather_expect(struct gs_gather *gather, uint64_t callers, bool paces) {
+bool gs_gather_expect(struct gs_gather *gather, uint64_t callers) {
     uint64_t economical = least(callers * 3 / 4, EVENTS_ECONOMICAL);
     uint64_t wanted = least(callers / 2 > economical ? callers / 2 : economical, GS_GATHER_EVENTS_MAX);
     gather->wanted = callers >= GS_GATHER_CALLERS_MIN ? (uint32_t)wanted : 0;
-    /* Writes that were queued for another reason must not be paced. */
-    gather->paces = paces && gather->wanted == 0 && (gather->paces || gather->queued == 0 || gather->woken);
-    if (gather->paces) {
-        gather->wanted = EVENTS_ECONOMICAL;
-    }
     return claim_wake(gather);
 }
 

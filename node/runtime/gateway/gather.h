@@ -3,7 +3,7 @@
  * A commit costs a signature and a disk sync however few writes it holds, and each wake-up of the loop costs a context
  * switch. While many callers write at once, their writes therefore stay in the gateway's queue until there are enough
  * for a commit, but at most GS_GATHER_MS. Any other command wakes the loop at once, and so does every write while fewer
- * than GS_GATHER_CALLERS_MIN callers are active, unless the write is paced (pacing.h).
+ * than GS_GATHER_CALLERS_MIN callers are active.
  *
  * Not thread-safe: the gateway holds its lock. Zero-initialize. */
 #ifndef GS_NODE_RUNTIME_GATHER_H
@@ -20,15 +20,14 @@ enum {
 struct gs_gather {
     uint32_t wanted; /* the number of queued events that wakes the loop; with 0, any command does */
     uint32_t queued; /* the events queued since the queue was empty, up to GS_GATHER_EVENTS_MAX */
-    bool paces;      /* only writes that qualify for pacing (pacing.h) may wait in the queue */
     bool woken;      /* the loop has been woken, and has not emptied the queue since */
 };
 
 /* Counts a command that was queued. Returns true if the caller must wake the loop. */
-bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command, bool may_be_paced);
-/* Derives from the number of active callers how many queued events wake the event loop. With 0 callers and `paces`
- * false, every command wakes it. Returns true if the caller must wake the loop now. */
-bool gs_gather_expect(struct gs_gather *gather, uint64_t callers, bool paces);
+bool gs_gather_add(struct gs_gather *gather, const struct gs_command *command);
+/* Derives from the number of active callers how many queued events wake the event loop. With 0 callers, every command
+ * wakes it. Returns true if the caller must wake the loop now. */
+bool gs_gather_expect(struct gs_gather *gather, uint64_t callers);
 /* Resets the count of queued events. Call it when the event loop has emptied the command queue. */
 void gs_gather_emptied(struct gs_gather *gather);
 

@@ -30,15 +30,10 @@ struct gs_news {
 
 struct gs_news *gs_news_new(void) {
     struct gs_news *news = calloc(1, sizeof *news);
-    if (news != NULL && (news->followed = gs_followed_new()) == NULL) {
-        free(news);
-        return NULL;
-    }
-    if (news != NULL) {
-        pthread_mutex_init(&news->lock, NULL);
-        gs_commit_feed_init(&news->commits);
-        gs_signal_init(&news->signal);
-    }
+    news->followed = gs_followed_new();
+    pthread_mutex_init(&news->lock, NULL);
+    gs_commit_feed_init(&news->commits);
+    gs_signal_init(&news->signal);
     return news;
 }
 
@@ -121,8 +116,7 @@ bool gs_news_take_names(struct gs_news *news, struct gs_buffer *ret_names) {
     struct gs_buffer old = *ret_names;
     *ret_names = news->names;
     old.length = 0;
-    old.failed = 0;
-    bool lost = news->lost || ret_names->failed != 0;
+    bool lost = news->lost;
     news->names = old;
     news->lost = false;
     pthread_mutex_unlock(&news->lock);

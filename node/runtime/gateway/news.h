@@ -22,7 +22,7 @@ struct gs_news;
 
 enum { GS_NEWS_NAMES_BYTES_MAX = 4 * 1024 * 1024 };
 
-/* Returns NULL when out of memory. gs_news_free accepts NULL. */
+/* gs_news_free accepts NULL. */
 struct gs_news *gs_news_new(void);
 void gs_news_free(struct gs_news *news);
 

@@ -14,7 +14,6 @@ struct gs_pending_command {
     /* Called at most once, on the core's thread and before `done`, when a committed write begins to wait until other
      * regions have stored it. It gets this struct, and must not block. May be NULL. */
     void (*awaits_copies)(struct gs_pending_command *pending);
-    bool may_be_paced; /* the write may be delayed to share a commit (see gs_pacing_applies) */
 
     /* The remaining members are private to the gateway. */
     struct gs_admission_call waiting;

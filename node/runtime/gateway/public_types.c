@@ -16,14 +16,11 @@ struct gs_public_types {
     pthread_mutex_t lock;  /* only the loop writes, so it reads without the lock */
     struct entry *entries; /* sorted by name */
     uint32_t count;
-    bool stale;
 };
 
 struct gs_public_types *gs_public_types_new(void) {
     struct gs_public_types *types = calloc(1, sizeof *types);
-    if (types != NULL) {
-        pthread_mutex_init(&types->lock, NULL);
-    }
+    pthread_mutex_init(&types->lock, NULL);
     return types;
 }
 
@@ -63,7 +60,6 @@ uint32_t gs_public_types_seconds(struct gs_public_types *types, struct gs_slice 
 struct list {
     struct entry *entries;
     uint32_t count, capacity;
-    int error;
 };
 
 static void add(void *context, struct gs_slice type, const struct gs_rules *rules) {
@@ -71,10 +67,8 @@ static void add(void *context, struct gs_slice type, const struct gs_rules *rule
     if (rules->public_s == 0) {
         return;
     }
-    if (type.length <= GS_ID_BYTES_MAX && list->error == 0) {
-        list->error = gs_array_grow(NULL, &list->entries, list->count, &list->capacity, 8, sizeof *list->entries);
-    }
-    if (type.length <= GS_ID_BYTES_MAX && list->error == 0) {
+    if (type.length <= GS_ID_BYTES_MAX) {
+        gs_array_grow(NULL, &list->entries, list->count, &list->capacity, 8, sizeof *list->entries);
         struct entry *entry = &list->entries[list->count++];
         entry->seconds = rules->public_s;
         entry->length = (uint32_t)type.length;
@@ -85,11 +79,6 @@ static void add(void *context, struct gs_slice type, const struct gs_rules *rule
 static void read_all(struct gs_public_types *types, const struct gs_core *core) {
     struct list list = {0};
     gs_rules_visit_readable(core, add, &list);
-    types->stale = list.error != 0;
-    if (list.error != 0) {
-        free(list.entries);
-        return;
-    }
     if (list.count > 0) {
         qsort(list.entries, list.count, sizeof *list.entries, order);
     }
@@ -111,7 +100,7 @@ void gs_public_types_follow(struct gs_public_types *types, const struct gs_core 
                             const struct gs_update *update, gs_public_changed_fn changed, void *context) {
     static const char schemas[] = GS_SCHEMA_TYPE "/";
     const size_t length = sizeof schemas - 1;
-    bool read_again = event == GS_CORE_START || types->stale;
+    bool read_again = event == GS_CORE_START;
     /* The previous core may have served other states, and did not report its last commit. */
     for (uint32_t i = 0; event == GS_CORE_START && changed != NULL && i < types->count; i++) {
         changed(context, name_of(&types->entries[i]));

@@ -8,7 +8,7 @@
 
 struct gs_public_types;
 
-/* Returns NULL when out of memory. gs_public_types_free accepts NULL. */
+/* gs_public_types_free accepts NULL. */
 struct gs_public_types *gs_public_types_new(void);
 void gs_public_types_free(struct gs_public_types *types);
 
@@ -21,7 +21,7 @@ typedef void (*gs_public_changed_fn)(void *context, struct gs_slice key);
 
 /* Updates the table of public types, and reports their changes to `changed`, which may be NULL. The event loop calls
  * this after the core has turned `event` into `update` and the new states are published, so a read that follows
- * `changed` returns the new state. If memory runs out, the next call reads the types again. */
+ * `changed` returns the new state. */
 void gs_public_types_follow(struct gs_public_types *types, const struct gs_core *core, enum gs_core_event_type event,
                             const struct gs_update *update, gs_public_changed_fn changed, void *context);
 

@@ -16,20 +16,16 @@ struct version {
     struct gs_arena arena; /* holds the entries and all their names */
     struct entry *entries; /* sorted by type */
     uint32_t count, capacity;
-    int error;
 };
 
 struct gs_rename_table {
     pthread_mutex_t lock; /* for `current` */
     struct version current;
-    bool stale; /* the loop's */
 };
 
 struct gs_rename_table *gs_rename_table_new(void) {
     struct gs_rename_table *table = calloc(1, sizeof *table);
-    if (table != NULL) {
-        pthread_mutex_init(&table->lock, NULL);
-    }
+    pthread_mutex_init(&table->lock, NULL);
     return table;
 }
 
@@ -41,46 +37,38 @@ void gs_rename_table_free(struct gs_rename_table *table) {
     }
 }
 
-static bool copy_name(struct gs_arena *arena, struct gs_slice *name) {
+static void copy_name(struct gs_arena *arena, struct gs_slice *name) {
     name->bytes = gs_arena_copy(arena, name->bytes, name->length);
-    return name->bytes != NULL;
 }
 
-static int copy_renames(const struct gs_schema *schema, struct gs_arena *arena, struct gs_schema *ret_copy) {
+static void copy_renames(const struct gs_schema *schema, struct gs_arena *arena, struct gs_schema *ret_copy) {
     struct gs_rename *renames = gs_arena_copy(arena, schema->renames, schema->rename_count * sizeof *renames);
-    bool complete = renames != NULL;
-    for (uint32_t i = 0; i < schema->rename_count && complete; i++) {
-        complete = copy_name(arena, &renames[i].stored);
-        for (uint32_t j = 0; j < renames[i].count && complete; j++) {
-            complete = copy_name(arena, &renames[i].names[j]);
+    for (uint32_t i = 0; i < schema->rename_count; i++) {
+        copy_name(arena, &renames[i].stored);
+        for (uint32_t j = 0; j < renames[i].count; j++) {
+            copy_name(arena, &renames[i].names[j]);
         }
     }
-    if (!complete) {
-        return GS_ENOMEM;
-    }
     *ret_copy = (struct gs_schema){.rename_count = schema->rename_count, .renames = renames};
-    return 0;
 }
 
 static int compare_types(const void *a, const void *b) {
     return gs_slice_compare(((const struct entry *)a)->type, ((const struct entry *)b)->type);
 }
 
-int gs_rename_table_find(struct gs_rename_table *table, struct gs_slice type, struct gs_arena *arena,
-                         struct gs_schema *ret_schema) {
+void gs_rename_table_find(struct gs_rename_table *table, struct gs_slice type, struct gs_arena *arena,
+                          struct gs_schema *ret_schema) {
     const struct entry wanted = {.type = type};
     const struct version *current = &table->current;
-    int error = 0;
     pthread_mutex_lock(&table->lock);
     const struct entry *entry =
         current->count > 0 ? bsearch(&wanted, current->entries, current->count, sizeof wanted, compare_types) : NULL;
     if (entry != NULL) {
-        error = copy_renames(&entry->schema, arena, ret_schema);
+        copy_renames(&entry->schema, arena, ret_schema);
     } else {
         *ret_schema = (struct gs_schema){0};
     }
     pthread_mutex_unlock(&table->lock);
-    return error;
 }
 
 bool gs_spellings_next(struct gs_spellings *spellings) {
@@ -102,34 +90,28 @@ static void add_type(void *context, struct gs_slice type, const struct gs_rules 
     struct version *version = context;
     struct gs_arena *arena = &version->arena;
     struct entry entry = {.type = type};
-    if (rules->schema.rename_count == 0 || version->error != 0) {
+    if (rules->schema.rename_count == 0) {
         return;
     }
-    if (!copy_name(arena, &entry.type) || copy_renames(&rules->schema, arena, &entry.schema) != 0 ||
-        gs_arena_grow(arena, &version->entries, version->count, &version->capacity, 4, sizeof entry) != 0) {
-        version->error = GS_ENOMEM;
-        return;
-    }
+    copy_name(arena, &entry.type);
+    copy_renames(&rules->schema, arena, &entry.schema);
+    gs_arena_grow(arena, &version->entries, version->count, &version->capacity, 4, sizeof entry);
     version->entries[version->count++] = entry;
 }
 
 void gs_rename_table_follow(struct gs_rename_table *table, const struct gs_core *core, enum gs_core_event_type event,
                             const struct gs_update *update) {
-    if (event != GS_CORE_START && !update->forget_views && !table->stale) {
+    if (event != GS_CORE_START && !update->forget_views) {
         return;
     }
     struct version version = {0};
     gs_rules_visit_readable(core, add_type, &version);
-    table->stale = version.error != 0;
     if (version.count > 0) {
         qsort(version.entries, version.count, sizeof *version.entries, compare_types);
     }
-    if (!table->stale) {
-        pthread_mutex_lock(&table->lock);
-        const struct version old = table->current;
-        table->current = version;
-        pthread_mutex_unlock(&table->lock);
-        version = old;
-    }
-    gs_arena_close(&version.arena);
+    pthread_mutex_lock(&table->lock);
+    struct version old = table->current;
+    table->current = version;
+    pthread_mutex_unlock(&table->lock);
+    gs_arena_close(&old.arena);
 }

@@ -12,14 +12,14 @@
 
 struct gs_rename_table;
 
-/* Returns NULL when out of memory. gs_rename_table_free accepts NULL. */
+/* gs_rename_table_free accepts NULL. */
 struct gs_rename_table *gs_rename_table_new(void);
 void gs_rename_table_free(struct gs_rename_table *table);
 
 /* Any thread may call this function. Fills in a schema that has the type's renames, copied into `arena`, and no fields.
- * Allocates nothing for a type without renames. Returns 0 or GS_ENOMEM. */
-int gs_rename_table_find(struct gs_rename_table *table, struct gs_slice type, struct gs_arena *arena,
-                         struct gs_schema *ret_schema);
+ * Allocates nothing for a type without renames. */
+void gs_rename_table_find(struct gs_rename_table *table, struct gs_slice type, struct gs_arena *arena,
+                          struct gs_schema *ret_schema);
 
 /* Iterates over a path's spellings under old and new field names. Set `schema` (which may be NULL) and `of`, both
  * borrowed, and zero the rest. */
@@ -35,7 +35,7 @@ struct gs_spellings {
 bool gs_spellings_next(struct gs_spellings *spellings);
 
 /* Updates the table of renamed fields if a schema has changed. The event loop calls this after the core has turned
- * `event` into `update`. If memory runs out, the next call tries again. */
+ * `event` into `update`. */
 void gs_rename_table_follow(struct gs_rename_table *table, const struct gs_core *core, enum gs_core_event_type event,
                             const struct gs_update *update);
 

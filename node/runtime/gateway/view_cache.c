@@ -47,9 +47,6 @@ static struct shard *shard_of(struct gs_view_cache *cache, struct gs_slice key) 
 
 struct gs_view_cache *gs_view_cache_new(size_t bytes_max, const uint8_t secret[16]) {
     struct gs_view_cache *cache = calloc(1, sizeof *cache);
-    if (cache == NULL) {
-        return NULL;
-    }
     cache->shard_bytes_max = bytes_max / SHARDS;
     for (int i = 0; i < SHARDS; i++) {
         pthread_mutex_init(&cache->shards[i].lock, NULL);
@@ -114,12 +111,11 @@ void gs_view_cache_put(struct gs_view_cache *cache, struct gs_view *view) {
     } else if (fresh != NULL) {
         fresh->view = view;
         fresh->entry.key = view->key;
-        if (gs_table_insert(&shard->table, &fresh->entry) == 0) {
-            gs_view_retain(view);
-            shard->bytes += cached_bytes(view);
-            gs_evict_add(&shard->recent, &fresh->recent, fresh->entry.hash, cached_bytes(view));
-            fresh = NULL;
-        }
+        gs_table_insert(&shard->table, &fresh->entry);
+        gs_view_retain(view);
+        shard->bytes += cached_bytes(view);
+        gs_evict_add(&shard->recent, &fresh->recent, fresh->entry.hash, cached_bytes(view));
+        fresh = NULL;
     }
     evict(shard, cache->shard_bytes_max);
     pthread_mutex_unlock(&shard->lock);
@@ -189,7 +185,6 @@ void gs_view_cache_write_names(struct gs_view_cache *cache, uint32_t max, struct
     }
     gs_write_array(out, count);
     gs_buffer_append(out, names.bytes, names.length);
-    out->failed = out->failed != 0 ? out->failed : names.failed;
     gs_buffer_close(&names);
 }
 

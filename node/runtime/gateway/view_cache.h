@@ -10,14 +10,14 @@
 
 struct gs_view_cache;
 
-/* `bytes_max`: of all of them together. NULL when out of memory. */
+/* `bytes_max`: of all of them together. */
 struct gs_view_cache *gs_view_cache_new(size_t bytes_max, const uint8_t secret[16]);
 void gs_view_cache_free(struct gs_view_cache *cache);
 
 /* A reference, or NULL. */
 struct gs_view *gs_view_cache_get(struct gs_view_cache *cache, struct gs_slice key);
-/* Takes over from whatever was there; retains `view`. Out of memory, or larger than a shard's room: the key is
- * forgotten instead. */
+/* Takes over from whatever was there; retains `view`. If it is larger than a shard's room, the key is forgotten
+ * instead. */
 void gs_view_cache_put(struct gs_view_cache *cache, struct gs_view *view);
 void gs_view_cache_forget(struct gs_view_cache *cache, struct gs_slice key);
 void gs_view_cache_clear(struct gs_view_cache *cache);

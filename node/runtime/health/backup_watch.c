@@ -20,10 +20,8 @@ static void step(void *context) {
 struct gs_backup_watch *gs_backup_watch_new(struct gs_background_pool *pool, const char *data_dir) {
     static const struct gs_background_kind kind = {.step = step, .ended = free, .period_ms = POLL_MS};
     struct gs_backup_watch *watch = calloc(1, sizeof *watch);
-    if (watch != NULL) {
-        watch->data_dir = data_dir;
-        gs_background_pool_add(pool, &watch->pooled, &kind, watch, 0);
-    }
+    watch->data_dir = data_dir;
+    gs_background_pool_add(pool, &watch->pooled, &kind, watch, 0);
     return watch;
 }
 

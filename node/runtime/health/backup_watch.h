@@ -9,7 +9,7 @@
 
 struct gs_backup_watch;
 
-/* The watch lives, and borrows `data_dir`, until `pool` is stopped. Returns NULL if memory is exhausted. */
+/* The watch lives, and borrows `data_dir`, until `pool` is stopped. */
 struct gs_backup_watch *gs_backup_watch_new(struct gs_background_pool *pool, const char *data_dir);
 /* Returns the time of the last known backup in milliseconds since 1970, or 0 if none is known. */
 uint64_t gs_backup_watch_made_ms(const struct gs_backup_watch *watch);

@@ -39,10 +39,8 @@ struct gs_disk_room *gs_disk_room_new(struct gs_background_pool *pool, const cha
     const char *file = gs_store_file(database_url);
     const char *path = file != NULL ? file : directory;
     struct gs_disk_room *room = calloc(1, sizeof *room + strlen(path) + 1);
-    if (room != NULL) {
-        memcpy(room->path, path, strlen(path) + 1);
-        gs_background_pool_add(pool, &room->pooled, &kind, room, 0);
-    }
+    memcpy(room->path, path, strlen(path) + 1);
+    gs_background_pool_add(pool, &room->pooled, &kind, room, 0);
     return room;
 }
 

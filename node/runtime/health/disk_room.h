@@ -12,7 +12,7 @@ struct gs_disk_room;
 enum { GS_DISK_ROOM_EVERY_MS = 5000 };
 
 /* Watches the disk of the store's `database_url`, or of `directory` if the URL names no file. Both are copied. The
- * struct lives until `pool` is stopped. Returns NULL when out of memory. */
+ * struct lives until `pool` is stopped. */
 struct gs_disk_room *gs_disk_room_new(struct gs_background_pool *pool, const char *database_url, const char *directory);
 /* Returns the last measurement: the bytes available to this process and the size of the disk, or zeros if there is
  * none. */

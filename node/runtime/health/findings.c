@@ -12,10 +12,9 @@
 
 enum { WARNINGS_MAX = 24, DETAIL_SIZE = 1024 };
 
-enum source { CHECK, WARNING, FILE_WARNING };
+enum source { CHECK, DIFFERENCE, WARNING, FILE_WARNING };
 
 #define NO_START "the node cannot start"
-#define EVERYWHERE "give it the same value in every region, and restart the nodes that you change"
 
 static const struct kind {
     const char *code;
@@ -56,7 +55,7 @@ static const struct kind {
      "correct proxy.env or the certificate, and restart globalstate-proxy"},
     {"region_unchecked", CHECK, "mistakes in that region are not listed here",
      "start the region and let it connect, or run the doctor against its own URL"},
-    {"revocations_differ", CHECK, "a token that is revoked in one region still works in another",
+    {"revocations_differ", DIFFERENCE, "a token that is revoked in one region still works in another",
      "give every region the same deny list (JWT_DENY_FILE), and reload the nodes"},
     {"secret_readable", FILE_WARNING,
      "every user who can enter its folder can act as the region, its proxy or an administrator",
@@ -66,17 +65,32 @@ static const struct kind {
     {"setting_invalid", CHECK, NO_START, "correct or remove the setting"},
     {"setting_unused", WARNING, "the setting does not have its intended effect",
      "correct the settings, and restart the node"},
-    {"settings_differ", CHECK, "a client that changes its region is treated differently", EVERYWHERE},
-    {"stores_differ", CHECK,
+    {"settings_differ", DIFFERENCE, "a client that changes its region is treated differently",
+     "give it the same value in every region, and restart the nodes that you change"},
+    {"stores_differ", DIFFERENCE,
      "a region on SQLite has no SQL tables and no standby, and is not in the database's backups",
      "set DATABASE_URL in each region; see \"Move from SQLite\" in postgresql.md before you change a region that has "
      "data"},
-    {"token_keys_differ", CHECK, "a client that fails over gets 401, and stops",
+    {"token_keys_differ", DIFFERENCE, "a client that fails over gets 401, and stops",
      "give every region the same token keys, such as the file of JWT_SECRET_FILE, and reload the nodes"},
     {"two_keys", FILE_WARNING, "retention and closings wait for the unused key",
      "revoke it in every region, and reload the nodes"},
     {"type_unknown", CHECK, "the setting does not apply to the type that was meant",
      "correct the name, and restart the node"},
+};
+
+/* The settings for which settings_differ has a more exact consequence. */
+static const struct {
+    const char *setting, *consequence;
+} consequences[] = {
+    {"GS_SUSPEND_AFTER", "a region with 0 has no automatic failover, and the others fail over after different times"},
+    {"GS_FENCE_AFTER", "a region with 0 or a longer time keeps selling while it is cut off, and loses those writes"},
+    {"GS_RETENTION", "the regions return different histories, and a rollback works in only some of them"},
+    {"GS_AUDIT_DAYS", "the regions' audit logs cover different periods"},
+    {"GS_AWAIT_PEER", "a region with `off` can serve outdated state after a restore or a reboot"},
+    {"GS_MAX_SKEW", "some regions quarantine events that others apply"},
+    {"GS_JWT_AUDIENCE", "a token that one region accepts can get 401 in another"},
+    {"GS_JWT_ISSUER", "a token that one region accepts can get 401 in another"},
 };
 
 static struct {
@@ -97,9 +111,19 @@ static const struct kind *find_kind(struct gs_slice code) {
     return NULL;
 }
 
+bool gs_setup_is_difference(struct gs_slice code) {
+    const struct kind *kind = find_kind(code);
+    return kind != NULL && kind->source == DIFFERENCE;
+}
+
 void gs_setup_finding_write(const struct gs_setup_finding *finding, struct gs_buffer *out) {
     const struct kind *kind = find_kind(finding->code);
-    const struct gs_slice consequence = finding->consequence;
+    struct gs_slice consequence = finding->consequence;
+    for (size_t i = 0; i < sizeof consequences / sizeof consequences[0]; i++) {
+        if (gs_slice_is(finding->setting, consequences[i].setting)) {
+            consequence = gs_characters_of(consequences[i].consequence);
+        }
+    }
     gs_json_object(out, NULL);
     gs_json_slice(out, "code", finding->code);
     gs_json_array(out, "regions");
@@ -131,7 +155,7 @@ void gs_setup_finding_add(struct gs_buffer *out, const char *region, const char 
 
 static bool retain(enum gs_log_level level, const char *event, const char *message) {
     const struct kind *kind = level == GS_LOG_WARNING ? find_kind(gs_characters_of(event)) : NULL;
-    if (kind != NULL && kind->source != CHECK) {
+    if (kind != NULL && (kind->source == WARNING || kind->source == FILE_WARNING)) {
         struct warning *place = NULL;
         pthread_mutex_lock(&warnings.lock);
         for (struct warning *each = warnings.items; each < warnings.items + WARNINGS_MAX; each++) {

@@ -1,4 +1,4 @@
-/* The doctor's findings: the consequence and the remedy of each kind of mistake in a setup.
+/* The catalog of the doctor's findings: the consequence and the remedy of each kind of mistake in a setup.
  *
  * Some mistakes are warnings that a start logs. The process retains those, so that the doctor can list them, both
  * before a start and for a running node. Any thread may call. */
@@ -12,10 +12,13 @@
 /* The slices are borrowed. Without a consequence or a remedy, the finding has that of its code. */
 struct gs_setup_finding {
     struct gs_slice code, detail, consequence, remedy;
+    struct gs_slice setting; /* for settings_differ, whose consequence depends on it */
     const char *const *regions;
     uint32_t region_count;
 };
 
+/* True for the code of a difference between regions. */
+bool gs_setup_is_difference(struct gs_slice code);
 /* Writes an element of the array `findings`. */
 void gs_setup_finding_write(const struct gs_setup_finding *finding, struct gs_buffer *out);
 /* The same for a finding of one region, or of none if `region` is NULL. */

@@ -8,7 +8,7 @@
 
 enum { LIFETIME_MS = 15000 /* three times the longest delay between two dials */ };
 
-#define RUNBOOK "see docs/runbook.md, \"A split went wrong\""
+#define RUNBOOK "see docs/operations/runbook.md, \"A split went wrong\""
 
 /* One side of a handshake. */
 struct side {

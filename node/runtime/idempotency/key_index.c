@@ -93,7 +93,7 @@ int gs_key_index_open(const char *path, struct gs_key_index *ret_index) {
         error = GS_ECORRUPT;
     }
     const size_t size = header.run_count * sizeof *index.runs;
-    error = error == 0 && (index.runs = malloc(size + 1)) == NULL ? GS_ENOMEM : error;
+    index.runs = error == 0 ? malloc(size + 1) : NULL;
     error = error != 0 ? error : read_at(index.file, index.runs, size, entry_offset(header.lines, header.count), true);
     error = error == 0 && gs_request_hash(index.runs, size) != header.runs_check ? GS_ECORRUPT : error;
     if (error != 0) {
@@ -136,8 +136,7 @@ static int read_entries(const struct gs_key_index *index, const struct line *lin
         return total == 0 ? 0 : GS_ECORRUPT;
     }
     uint8_t *at = gs_buffer_reserve(out, total * sizeof(uint64_t));
-    int error = at == NULL ? GS_ENOMEM
-                           : read_at(index->file, at, out->length, entry_offset(index->lines, lines->first), may_block);
+    int error = read_at(index->file, at, out->length, entry_offset(index->lines, lines->first), may_block);
     for (size_t i = 0; error == 0 && i < count; i++) {
         const size_t size = lines[i].count * sizeof(uint64_t);
         error = size == 0 || lines[i].entries_check == (uint32_t)gs_request_hash(at, size) ? 0 : GS_ECORRUPT;
@@ -222,7 +221,6 @@ static int advance(struct cursor *cursor) {
         } else {
             cursor->at = cursor->entries.length = 0;
             read_run(cursor);
-            error = cursor->entries.failed;
         }
     }
     return error;
@@ -246,9 +244,7 @@ static int add_source(struct writer *writer, struct gs_key_source *source, uint6
     const uint32_t count = source->index != NULL ? source->index->run_count : 1;
     struct cursor *cursor = &writer->cursors[writer->cursor_count++];
     cursor->source = source;
-    if ((cursor->positions = calloc(count + 1, sizeof *cursor->positions)) == NULL) {
-        return GS_ENOMEM;
-    }
+    cursor->positions = calloc(count + 1, sizeof *cursor->positions);
     for (uint32_t i = 0; i < count; i++) {
         cursor->positions[i] = runs[i].newest_ms < expired_ms ? UINT32_MAX : (uint32_t)writer->header.run_count++;
         if (cursor->positions[i] != UINT32_MAX) {
@@ -256,9 +252,7 @@ static int add_source(struct writer *writer, struct gs_key_source *source, uint6
             *keys += runs[i].count;
         }
     }
-    return writer->header.run_count > GS_KEY_INDEX_RUNS_MAX ? GS_ETOOBIG
-           : writer->runs.failed != 0                       ? writer->runs.failed
-                                                            : advance(cursor);
+    return writer->header.run_count > GS_KEY_INDEX_RUNS_MAX ? GS_ETOOBIG : advance(cursor);
 }
 
 /* Takes the line's entries from the sources. */
@@ -281,7 +275,7 @@ static int fill_line(struct writer *writer, uint64_t number, struct line *line) 
         }
         gs_buffer_append(&writer->entries, &least->entry, sizeof least->entry);
         line->count++;
-        error = writer->entries.failed != 0 ? writer->entries.failed : advance(least);
+        error = advance(least);
     }
     if (error == 0 && line->count > 0) {
         line->entries_check = (uint32_t)gs_request_hash(writer->entries.bytes + begin, writer->entries.length - begin);

@@ -21,16 +21,16 @@ struct gs_key_index {
     uint32_t run_count;
 };
 
-/* Returns 0, GS_EIO, GS_ENOMEM or GS_ECORRUPT. */
+/* Returns 0, GS_EIO or GS_ECORRUPT. */
 int gs_key_index_open(const char *path, struct gs_key_index *ret_index);
 void gs_key_index_close(struct gs_key_index *index);
 
 /* Returns false if the index certainly lacks the fingerprint. It returns true instead of waiting for the disk, on file
  * systems that can tell (RWF_NOWAIT). */
 bool gs_key_index_may_have(const struct gs_key_index *index, uint64_t fingerprint);
-/* Calls `visit` for each run that probably has the fingerprint, and returns its first error. Returns GS_ENOMEM, or
- * GS_ECORRUPT if that part of the index is damaged or unreadable. Unless `may_block`, it returns GS_EBUSY instead of
- * waiting for the disk. Any thread may call both functions. */
+/* Calls `visit` for each run that probably has the fingerprint, and returns its first error. Returns GS_ECORRUPT if
+ * that part of the index is damaged or unreadable. Unless `may_block`, it returns GS_EBUSY instead of waiting for the
+ * disk. Any thread may call both functions. */
 int gs_key_index_find(const struct gs_key_index *index, uint64_t fingerprint, bool may_block,
                       int (*visit)(void *context, const struct gs_run_name *run), void *context);
 
@@ -52,8 +52,8 @@ struct gs_key_merge {
 };
 
 /* Writes the index of all sources to the empty `file`, which it does not flush at the end. Its memory use does not
- * depend on the number of keys. Returns 0, GS_EIO, GS_ENOMEM, GS_ETOOBIG (too many runs), GS_ESHUTDOWN (canceled), or
- * GS_ECORRUPT if a source is damaged. */
+ * depend on the number of keys. Returns 0, GS_EIO, GS_ETOOBIG (too many runs), GS_ESHUTDOWN (canceled), or GS_ECORRUPT
+ * if a source is damaged. */
 int gs_key_index_write(int file, struct gs_key_merge *merge);
 
 #endif

@@ -74,31 +74,22 @@ static void discard(const struct gs_key_indexes *indexes, struct member *member)
 
 static struct member *new_member(void) {
     struct member *member = calloc(1, sizeof *member);
-    if (member != NULL) {
-        member->index.file = -1;
-        randombytes_buf(&member->number, sizeof member->number);
-    }
+    member->index.file = -1;
+    randombytes_buf(&member->number, sizeof member->number);
     return member;
 }
 
-/* Takes the member, also after GS_ENOMEM. With `is_new`, its runs have not been searchable before. */
-static int insert(struct gs_key_indexes *indexes, struct member *member, bool is_new) {
+/* Takes the member. With `is_new`, its runs have not been searchable before. */
+static void insert(struct gs_key_indexes *indexes, struct member *member, bool is_new) {
     pthread_rwlock_wrlock(&indexes->lock);
-    const int error =
-        gs_array_grow(NULL, (void *)&indexes->members, indexes->count, &indexes->capacity, 16, sizeof(struct member *));
-    if (error == 0) {
-        uint32_t at = indexes->count++;
-        for (; at > 0 && indexes->members[at - 1]->index.count > member->index.count; at--) {
-            indexes->members[at] = indexes->members[at - 1];
-        }
-        indexes->members[at] = member;
-        member->added_mono_ms = is_new ? gs_mono_ms() : member->added_mono_ms;
+    gs_array_grow(NULL, (void *)&indexes->members, indexes->count, &indexes->capacity, 16, sizeof(struct member *));
+    uint32_t at = indexes->count++;
+    for (; at > 0 && indexes->members[at - 1]->index.count > member->index.count; at--) {
+        indexes->members[at] = indexes->members[at - 1];
     }
+    indexes->members[at] = member;
+    member->added_mono_ms = is_new ? gs_mono_ms() : member->added_mono_ms;
     pthread_rwlock_unlock(&indexes->lock);
-    if (error != 0) {
-        discard(indexes, member);
-    }
-    return error;
 }
 
 static void drop(struct gs_key_indexes *indexes, struct member *member) {
@@ -118,9 +109,6 @@ static void drop(struct gs_key_indexes *indexes, struct member *member) {
 static int build(struct gs_key_indexes *indexes, struct gs_key_merge *merge, uint64_t added_mono_ms) {
     char path[PATH_MAX];
     struct member *member = new_member();
-    if (member == NULL) {
-        return GS_ENOMEM;
-    }
     (void)mkdir(indexes->path, 0700); /* the next call reports a failure */
     const int file = open(make_path(indexes, member->number, path), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     merge->expired_ms = indexes->expired_ms;
@@ -135,7 +123,8 @@ static int build(struct gs_key_indexes *indexes, struct gs_key_merge *merge, uin
         return error;
     }
     member->added_mono_ms = added_mono_ms;
-    return insert(indexes, member, added_mono_ms == 0);
+    insert(indexes, member, added_mono_ms == 0);
+    return 0;
 }
 
 /* Indexes up to GS_KEY_INDEX_SOURCES_MAX runs. Only a new run fails if it is not intact; others are skipped. */
@@ -163,16 +152,13 @@ static int index_runs(struct gs_key_indexes *indexes, const struct gs_run_name *
 }
 
 /* Covers runs by a member without a file. */
-static int list_runs(struct gs_key_indexes *indexes, const struct gs_run_name *runs, uint32_t count) {
+static void list_runs(struct gs_key_indexes *indexes, const struct gs_run_name *runs, uint32_t count) {
     struct member *member = new_member();
-    if (member == NULL || (member->index.runs = malloc(count * sizeof *runs)) == NULL) {
-        free_member(member);
-        return GS_ENOMEM;
-    }
+    member->index.runs = malloc(count * sizeof *runs);
     memcpy(member->index.runs, runs, count * sizeof *runs);
     member->index.run_count = count;
     member->is_damaged = true;
-    return insert(indexes, member, true);
+    insert(indexes, member, true);
 }
 
 static int tidy(struct gs_key_indexes *indexes);
@@ -304,22 +290,17 @@ static void step(void *context) {
 }
 
 /* Opens the folder's files. Deletes those that a crash has left incomplete. */
-static int open_files(struct gs_key_indexes *indexes) {
+static void open_files(struct gs_key_indexes *indexes) {
     DIR *folder = opendir(indexes->path);
     const struct dirent *entry;
-    int error = 0;
-    while (error == 0 && folder != NULL && (entry = readdir(folder)) != NULL) {
+    while (folder != NULL && (entry = readdir(folder)) != NULL) {
         char path[PATH_MAX];
         struct member *member = new_member();
-        if (member == NULL) {
-            error = GS_ENOMEM;
-            break;
-        }
         member->number = strtoull(entry->d_name, NULL, 16);
         member->added_mono_ms = 1;
         make_path(indexes, member->number, path);
         if (strcmp(strrchr(path, '/') + 1, entry->d_name) == 0 && gs_key_index_open(path, &member->index) == 0) {
-            error = insert(indexes, member, false);
+            insert(indexes, member, false);
         } else {
             (void)unlinkat(dirfd(folder), entry->d_name, 0);
             free_member(member);
@@ -328,16 +309,14 @@ static int open_files(struct gs_key_indexes *indexes) {
     if (folder != NULL) {
         (void)closedir(folder);
     }
-    return error;
 }
 
 /* Drops the indexes that cover no further run, such as the sources of a merge that a crash has left. An index of an
  * absent run stays, because it tells which keys are lost. Then lists the runs that no index covers. */
-static int cover(struct gs_key_indexes *indexes, const struct gs_run_file *runs, uint32_t run_count) {
+static void cover(struct gs_key_indexes *indexes, const struct gs_run_file *runs, uint32_t run_count) {
     struct gs_run_name *rest = calloc(run_count + 1, sizeof *rest);
     bool *is_covered = calloc(run_count + 1, sizeof *is_covered);
-    int error = rest != NULL && is_covered != NULL ? 0 : GS_ENOMEM;
-    for (uint32_t i = indexes->count; error == 0 && i > 0; i--) {
+    for (uint32_t i = indexes->count; i > 0; i--) {
         struct member *member = indexes->members[i - 1];
         bool is_needed = false;
         for (uint32_t j = 0; j < member->index.run_count; j++) {
@@ -354,14 +333,15 @@ static int cover(struct gs_key_indexes *indexes, const struct gs_run_file *runs,
         }
     }
     uint32_t count = 0;
-    for (uint32_t i = 0; error == 0 && i < run_count; i++) {
+    for (uint32_t i = 0; i < run_count; i++) {
         rest[count] = runs[i].name;
         count += is_covered[i] ? 0 : 1;
     }
-    error = error == 0 && count > 0 ? list_runs(indexes, rest, count) : error;
+    if (count > 0) {
+        list_runs(indexes, rest, count);
+    }
     free(rest);
     free(is_covered);
-    return error;
 }
 
 struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_file *runs,
@@ -370,25 +350,22 @@ struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_pa
                                            void *context) {
     static const struct gs_background_kind kind = {.step = step, .name = "key-indexes", .is_low_priority = true};
     struct gs_key_indexes *indexes = calloc(1, sizeof *indexes);
-    if (indexes == NULL) {
-        return NULL;
-    }
     (void)snprintf(indexes->path, sizeof indexes->path, "%s", path);
     (void)snprintf(indexes->runs_path, sizeof indexes->runs_path, "%s", runs_path);
     indexes->skipped = skipped;
     indexes->context = context;
     pthread_rwlock_init(&indexes->lock, NULL);
-    int error = open_files(indexes);
-    error = error != 0 ? error : cover(indexes, runs, run_count);
+    open_files(indexes);
+    cover(indexes, runs, run_count);
     /* Only missing indexes delay a start, and not a merge that a stop has canceled. */
-    if (error == 0 && indexes->count > 0 && indexes->members[0]->is_damaged) {
+    if (indexes->count > 0 && indexes->members[0]->is_damaged) {
         (void)repair(indexes, indexes->members[0]); /* the thread repeats what fails */
         if (indexes->count > GS_KEY_INDEX_SOURCES_MAX) {
             (void)tidy(indexes);
         }
     }
     indexes->is_open = true;
-    if (error != 0 || !gs_background_start(&indexes->job, &kind, indexes, 0)) {
+    if (!gs_background_start(&indexes->job, &kind, indexes, 0)) {
         gs_key_indexes_close(indexes);
         return NULL;
     }
@@ -410,7 +387,10 @@ void gs_key_indexes_close(struct gs_key_indexes *indexes) {
 
 int gs_key_indexes_add(struct gs_key_indexes *indexes, const struct gs_run_name *run) {
     int error = index_runs(indexes, run, 1, 0);
-    error = error == 0 || error == GS_ENOTFOUND ? error : list_runs(indexes, run, 1);
+    if (error != 0 && error != GS_ENOTFOUND) {
+        list_runs(indexes, run, 1);
+        error = 0;
+    }
     gs_background_request(&indexes->job, 0);
     return error;
 }

@@ -13,7 +13,7 @@ struct gs_key_indexes;
 /* Opens the indexes in the folder `path`, which need not exist, and indexes those of `runs` that they do not cover.
  * That may take long, and tells the service manager that it progresses. `runs` is sorted by gs_run_name_compare. Both
  * paths are copied. If a run cannot be indexed because it is unreadable, any thread may call `skipped` before that run
- * ceases to be covered. Returns NULL when out of memory. */
+ * ceases to be covered. Returns NULL if the thread cannot start. */
 struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_path, const struct gs_run_file *runs,
                                            uint32_t run_count,
                                            void (*skipped)(void *context, const struct gs_run_name *run),
@@ -21,7 +21,7 @@ struct gs_key_indexes *gs_key_indexes_open(const char *path, const char *runs_pa
 /* Cancels a merge. NULL is allowed. */
 void gs_key_indexes_close(struct gs_key_indexes *indexes);
 
-/* Verifies and covers a run. Blocks. Returns 0, GS_ENOMEM, or GS_ENOTFOUND if the run is not intact. */
+/* Verifies and covers a run. Blocks. Returns 0 or GS_ENOTFOUND if the run is not intact. */
 int gs_key_indexes_add(struct gs_key_indexes *indexes, const struct gs_run_name *run);
 bool gs_key_indexes_covers(struct gs_key_indexes *indexes, const struct gs_run_name *run);
 /* Lets merges leave out the runs whose newest key is older than `before_ms`. */
@@ -33,7 +33,7 @@ uint32_t gs_key_indexes_settle(struct gs_key_indexes *indexes);
  * `*reads_left`, and it returns true when that is 0. */
 bool gs_key_indexes_may_have(struct gs_key_indexes *indexes, uint64_t fingerprint, uint32_t *reads_left);
 /* Calls `visit` for each run that may have the fingerprint, which may have expired. The arguments are those of
- * gs_key_files.find. Returns 0, GS_ENOMEM or the visitor's error. */
+ * gs_key_files.find. Returns 0 or the visitor's error. */
 int gs_key_indexes_find(struct gs_key_indexes *indexes, uint64_t fingerprint, uint64_t since_mono_ms, bool may_block,
                         int (*visit)(void *context, const struct gs_run_name *run), void *context);
 

@@ -70,28 +70,24 @@ static void publish(struct gs_old_requests *requests) {
 }
 
 /* Adds the file to the set, or replaces its flags that concern reading. The caller holds `adding`. */
-static int put(struct gs_old_requests *requests, const struct gs_run_name *name, unsigned flags) {
+static void put(struct gs_old_requests *requests, const struct gs_run_name *name, unsigned flags) {
     pthread_rwlock_wrlock(&requests->lock);
     const uint32_t at = locate(requests, name);
     struct gs_run_file *file = find_file(requests, name);
-    const int error = gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof *file);
-    if (error == 0 && file == NULL) {
+    gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof *file);
+    if (file == NULL) {
         memmove(requests->runs + at + 1, requests->runs + at, (requests->count++ - at) * sizeof *file);
         requests->runs[at] = (struct gs_run_file){.name = *name, .flags = GS_RUN_UNCOPIED};
     }
-    if (error == 0 || file != NULL) {
-        requests->runs[at].flags =
-            (requests->runs[at].flags & ~(unsigned)(GS_RUN_UNREADABLE | GS_RUN_UNINDEXED)) | flags;
-    }
+    requests->runs[at].flags = (requests->runs[at].flags & ~(unsigned)(GS_RUN_UNREADABLE | GS_RUN_UNINDEXED)) | flags;
     publish(requests);
-    return file != NULL ? 0 : error;
 }
 
 static void mark_unindexed(void *context, const struct gs_run_name *name) {
     struct gs_old_requests *requests = context;
     pthread_mutex_lock(&requests->adding);
     if (find_file(requests, name) != NULL) {
-        (void)put(requests, name, GS_RUN_UNREADABLE | GS_RUN_UNINDEXED); /* it cannot fail for a known file */
+        put(requests, name, GS_RUN_UNREADABLE | GS_RUN_UNINDEXED);
     }
     pthread_mutex_unlock(&requests->adding);
 }
@@ -185,12 +181,11 @@ static int read_next(void *context, struct gs_key_file *file, struct gs_buffer *
     return error;
 }
 
-/* Fills the empty set. Returns 0 or GS_ENOMEM. */
-static int list_folder(struct gs_old_requests *requests) {
+/* Fills the empty set. */
+static void list_folder(struct gs_old_requests *requests) {
     DIR *folder = opendir(requests->path);
     const struct dirent *entry;
-    int error = 0;
-    while (error == 0 && folder != NULL && (entry = readdir(folder)) != NULL) {
+    while (folder != NULL && (entry = readdir(folder)) != NULL) {
         struct gs_run_file file = {.flags = GS_RUN_UNCOPIED};
         struct gs_request_run run;
         if (entry->d_name[0] == '.') {
@@ -205,10 +200,8 @@ static int list_folder(struct gs_old_requests *requests) {
         } else {
             file.flags |= GS_RUN_UNREADABLE;
         }
-        error = gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof file);
-        if (error == 0) {
-            requests->runs[requests->count++] = file;
-        }
+        gs_array_grow(NULL, &requests->runs, requests->count, &requests->capacity, 16, sizeof file);
+        requests->runs[requests->count++] = file;
     }
     if (folder != NULL) {
         (void)closedir(folder);
@@ -216,14 +209,10 @@ static int list_folder(struct gs_old_requests *requests) {
     if (requests->count > 0) {
         qsort(requests->runs, requests->count, sizeof *requests->runs, gs_run_name_compare);
     }
-    return error;
 }
 
 struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms, bool accepts_loss) {
     struct gs_old_requests *requests = calloc(1, sizeof *requests);
-    if (requests == NULL) {
-        return NULL;
-    }
     snprintf(requests->path, sizeof requests->path, "%s", path);
     requests->keep_ms = keep_ms;
     requests->accepts_loss = accepts_loss;
@@ -233,10 +222,8 @@ struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms,
     pthread_rwlock_init(&requests->lock, NULL);
     char indexes[PATH_MAX];
     snprintf(indexes, sizeof indexes, "%s.index", requests->path);
-    if (list_folder(requests) == 0) {
-        requests->indexes =
-            gs_key_indexes_open(indexes, path, requests->runs, requests->count, mark_unindexed, requests);
-    }
+    list_folder(requests);
+    requests->indexes = gs_key_indexes_open(indexes, path, requests->runs, requests->count, mark_unindexed, requests);
     if (requests->indexes == NULL) {
         gs_old_requests_close(requests);
         return NULL;
@@ -301,7 +288,9 @@ int gs_old_requests_restore(struct gs_old_requests *requests, const struct gs_ru
     pthread_mutex_lock(&requests->adding);
     int error = bytes.length > 0 ? write_file(requests, path, bytes) : 0;
     error = error != 0 ? error : gs_key_indexes_add(requests->indexes, name);
-    error = error != 0 ? error : put(requests, name, 0);
+    if (error == 0) {
+        put(requests, name, 0);
+    }
     if (error != 0 && find_file(requests, name) == NULL) {
         (void)unlink(path);
     }
@@ -316,7 +305,6 @@ int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entrie
     randombytes_buf(&name.number, sizeof name.number); /* the processes of a region must never choose the same name */
     int error = gs_request_run_index(entries, &file, &name.newest_ms);
     gs_buffer_append(&file, entries.bytes, entries.length);
-    error = error != 0 ? error : file.failed;
     error = error != 0 ? error : gs_old_requests_restore(requests, &name, gs_slice_make(file.bytes, file.length));
     gs_buffer_close(&file);
     if (error == 0) {
@@ -369,17 +357,15 @@ uint64_t gs_old_requests_expired_ms(const struct gs_old_requests *requests) {
     return requests->expired_ms;
 }
 
-int gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_suspect) {
-    int error = 0;
+void gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_suspect) {
     pthread_mutex_lock(&requests->adding);
     if (!change_flags(requests, name, is_suspect ? GS_RUN_UNREADABLE : 0, true) &&
         name->newest_ms >= requests->expired_ms) {
-        error = put(requests, name,
-                    GS_RUN_UNREADABLE | (gs_key_indexes_covers(requests->indexes, name) ? 0 : GS_RUN_UNINDEXED));
+        put(requests, name,
+            GS_RUN_UNREADABLE | (gs_key_indexes_covers(requests->indexes, name) ? 0 : GS_RUN_UNINDEXED));
         requests->expected_mono_ms = gs_mono_ms();
     }
     pthread_mutex_unlock(&requests->adding);
-    return error;
 }
 
 void gs_old_requests_write_list(struct gs_old_requests *requests, uint32_t newest, struct gs_buffer *out) {
@@ -418,9 +404,11 @@ int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice 
         struct gs_run_name name = {.newest_ms = gs_read_uint(&reader)};
         name.number = gs_read_uint(&reader);
         const bool is_suspect = gs_read_uint(&reader) != 0;
-        error = reader.error != 0 || name.newest_ms < superseded_ms
-                    ? reader.error
-                    : gs_old_requests_expect(requests, &name, is_suspect);
+        if (reader.error != 0 || name.newest_ms < superseded_ms) {
+            error = reader.error;
+        } else {
+            gs_old_requests_expect(requests, &name, is_suspect);
+        }
         (void)change_flags(requests, &name, GS_RUN_EXPECTED, true);
     }
     return error;

@@ -12,9 +12,9 @@
 
 struct gs_old_requests;
 
-/* Opens the files of old idempotency keys in the folder `path`, which need not exist. `path` is copied. Their
- * indexes are in the folder `path`.index; missing ones are built first. With `accepts_loss`, keys that
- * cannot be read count as unused. Returns NULL when out of memory.
+/* Opens the files of old idempotency keys in the folder `path`, which need not exist. `path` is copied. Their indexes
+ * are in the folder `path`.index; missing ones are built first. With `accepts_loss`, keys that cannot be read count as
+ * unused. Returns NULL if a thread cannot start.
  *
  * A file expires when a new file contains a request that is `keep_ms` newer than all requests in the old one. Expiry
  * thus uses the requests' timestamps and not this machine's clock. The timestamps are capped by gs_removal_clock_cap
@@ -23,8 +23,8 @@ struct gs_old_requests *gs_old_requests_open(const char *path, uint64_t keep_ms,
 /* No other thread may still use `requests`. The files remain. NULL is allowed. */
 void gs_old_requests_close(struct gs_old_requests *requests);
 
-/* Writes the entries to a new file and makes them searchable. Blocks. After GS_ENOMEM, GS_EIO or GS_ECORRUPT, none of
- * them is searchable. */
+/* Writes the entries to a new file and makes them searchable. Blocks. After GS_EIO or GS_ECORRUPT, none of them is
+ * searchable. */
 int gs_old_requests_add(struct gs_old_requests *requests, struct gs_slice entries);
 /* Returns the core's access to the files, which is valid until they are closed. */
 const struct gs_key_files *gs_old_requests_files(const struct gs_old_requests *requests);
@@ -46,20 +46,19 @@ uint32_t gs_old_requests_count_unreadable(struct gs_old_requests *requests, uint
 /* Returns the expiry threshold: files that had only older keys have been removed. */
 uint64_t gs_old_requests_expired_ms(const struct gs_old_requests *requests);
 
-/* Declares that a file must exist. It is marked unreadable if the set lacks it, or if `is_suspect`. Returns 0 or
- * GS_ENOMEM. */
-int gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_suspect);
+/* Declares that a file must exist. It is marked unreadable if the set lacks it, or if `is_suspect`. */
+void gs_old_requests_expect(struct gs_old_requests *requests, const struct gs_run_name *name, bool is_suspect);
 /* Encodes the names and states of the unreadable files, and of the `newest` files. Unless that is UINT32_MAX, it leaves
  * out readable files that are marked GS_RUN_UNCOPIED. It does not wait for the disk. */
 void gs_old_requests_write_list(struct gs_old_requests *requests, uint32_t newest, struct gs_buffer *out);
 /* Expects the files of such a list, except those that a newer file has made expire since the list was written. Returns
- * 0, GS_ENOMEM or a decoding error. */
+ * 0 or a decoding error. */
 int gs_old_requests_read_list(struct gs_old_requests *requests, struct gs_slice list);
 /* Opens and verifies a file, or else marks it unreadable and returns false. */
 bool gs_old_requests_verify(struct gs_old_requests *requests, const struct gs_run_name *name,
                             struct gs_request_run *ret_run);
-/* Makes a file readable. Unless `bytes` is empty, they first replace it. Returns 0, GS_ENOMEM, GS_EIO, or GS_ECORRUPT
- * if the bytes are damaged. */
+/* Makes a file readable. Unless `bytes` is empty, they first replace it. Returns 0, GS_EIO, or GS_ECORRUPT if the bytes
+ * are damaged. */
 int gs_old_requests_restore(struct gs_old_requests *requests, const struct gs_run_name *name, struct gs_slice bytes);
 /* Deletes a file, whose keys then count as unused. */
 void gs_old_requests_remove(struct gs_old_requests *requests, const struct gs_run_name *name);

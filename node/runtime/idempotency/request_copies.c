@@ -54,7 +54,8 @@ int gs_request_copies_fetch(struct gs_old_requests *requests, struct gs_shared *
         error = gs_request_copies_download(requests, shared, &name, problem);
         /* A file that has expired meanwhile, or that is damaged, must not prevent a takeover. */
         if (error == GS_ENOTFOUND || error == GS_ECORRUPT) {
-            error = gs_old_requests_expect(requests, &name, false);
+            gs_old_requests_expect(requests, &name, false);
+            error = 0;
         }
         (void)gs_old_requests_set_copied(requests, &name, true);
     }

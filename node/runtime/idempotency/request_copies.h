@@ -4,7 +4,7 @@
  * The union of the files on both sides is therefore correct, whatever the age of the folder. The files of another log
  * are set aside before an upload (foreign_requests.h).
  *
- * The functions block. They return 0, GS_ESTORE, GS_EIO or GS_ENOMEM, and fill in `problem`, which may be NULL. */
+ * The functions block. They return 0, GS_ESTORE or GS_EIO, and fill in `problem`, which may be NULL. */
 #ifndef GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_COPIES_H
 #define GS_NODE_RUNTIME_IDEMPOTENCY_REQUEST_COPIES_H
 

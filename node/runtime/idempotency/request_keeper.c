@@ -71,10 +71,8 @@ struct gs_request_keeper *gs_request_keeper_new(struct gs_background_pool *pool,
                                                 struct gs_shared *shared, void (*kept)(void *context, int error),
                                                 void *context) {
     struct gs_request_keeper *keeper = calloc(1, sizeof *keeper);
-    if (keeper != NULL) {
-        *keeper = (struct gs_request_keeper){.requests = requests, .shared = shared, .kept = kept, .context = context};
-        gs_background_pool_add(pool, &keeper->pooled, &kind, keeper, GS_BACKGROUND_NEVER);
-    }
+    *keeper = (struct gs_request_keeper){.requests = requests, .shared = shared, .kept = kept, .context = context};
+    gs_background_pool_add(pool, &keeper->pooled, &kind, keeper, GS_BACKGROUND_NEVER);
     return keeper;
 }
 

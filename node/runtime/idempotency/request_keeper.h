@@ -10,7 +10,7 @@ struct gs_request_keeper;
 
 /* Creates the background writer of idempotency files, which lives, and borrows `requests` and `shared`, until `pool` is
  * stopped. `kept` runs on the event loop once for each file, with 0 or the write error. Unless `shared` is NULL, each
- * file is also uploaded to the database, with retries until that succeeds. Returns NULL when out of memory. */
+ * file is also uploaded to the database, with retries until that succeeds. */
 struct gs_request_keeper *gs_request_keeper_new(struct gs_background_pool *pool, struct gs_old_requests *requests,
                                                 struct gs_shared *shared, void (*kept)(void *context, int error),
                                                 void *context);

@@ -44,11 +44,7 @@ static const struct gs_background_kind kind = {.step = step, .done = done, .ende
 struct gs_request_prefetch *gs_request_prefetch_new(struct gs_background_pool *pool, struct gs_old_requests *requests,
                                                     const char *database_url) {
     struct gs_request_prefetch *prefetch = calloc(1, sizeof *prefetch);
-    if (prefetch == NULL || gs_shared_open(database_url, GS_SHARED_OBSERVER, &prefetch->shared) != 0 ||
-        prefetch->shared == NULL) {
-        free(prefetch);
-        return NULL;
-    }
+    gs_shared_open(database_url, GS_SHARED_OBSERVER, &prefetch->shared);
     prefetch->requests = requests;
     gs_background_pool_add(pool, &prefetch->pooled, &kind, prefetch, POLL_MS);
     return prefetch;

@@ -9,7 +9,7 @@
 struct gs_request_prefetch;
 
 /* Starts polling the database for new idempotency files, and downloads them into `requests`, which is borrowed until
- * the prefetch or `pool` is stopped. Returns NULL when out of memory. */
+ * the prefetch or `pool` is stopped. */
 struct gs_request_prefetch *gs_request_prefetch_new(struct gs_background_pool *pool, struct gs_old_requests *requests,
                                                     const char *database_url);
 /* Ends the polling. After the current download, the prefetch disconnects and frees itself. NULL is allowed. */

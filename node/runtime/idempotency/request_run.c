@@ -145,9 +145,6 @@ int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *co
                          void *context) {
     struct place *places = calloc(run->count + 1, sizeof *places);
     int error = 0;
-    if (places == NULL) {
-        return GS_ENOMEM;
-    }
     (void)posix_madvise((void *)(uintptr_t)run->bytes, run->size, POSIX_MADV_WILLNEED);
     for (uint64_t i = 0; i < run->count; i++) {
         places[i] = read_place(run, i);
@@ -221,7 +218,7 @@ static int compare_places(const void *a, const void *b) {
     return (left->fingerprint > right->fingerprint) - (left->fingerprint < right->fingerprint);
 }
 
-/* The places of all entries. 0, GS_ENOMEM or GS_ECORRUPT. */
+/* The places of all entries. 0 or GS_ECORRUPT. */
 static int list_places(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms) {
     struct gs_reader reader;
     int error = 0;
@@ -232,7 +229,7 @@ static int list_places(struct gs_slice entries, struct gs_buffer *out, uint64_t 
         const uint8_t *start = reader.at;
         const struct gs_idempotency_entry *entry = gs_idempotency_read(&reader, &arena);
         if (entry == NULL) {
-            error = reader.error != 0 ? GS_ECORRUPT : GS_ENOMEM;
+            error = GS_ECORRUPT;
         } else {
             size_t length = (size_t)(reader.at - start);
             const struct place place = {.fingerprint = gs_request_hash(entry->name, sizeof entry->name),
@@ -245,7 +242,7 @@ static int list_places(struct gs_slice entries, struct gs_buffer *out, uint64_t 
         }
         gs_arena_close(&arena);
     }
-    return error != 0 ? error : out->failed;
+    return error;
 }
 
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms) {
@@ -275,5 +272,5 @@ int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_
     }
     gs_buffer_append(out, places, list.length);
     gs_buffer_close(&list);
-    return out->failed;
+    return 0;
 }

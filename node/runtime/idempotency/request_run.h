@@ -48,8 +48,8 @@ struct gs_request_run {
     bool is_loaded; /* all bytes are in memory */
 };
 
-/* Appends to `out` the header, lines and index of a file for these idempotency entries. Sets `*ret_newest_ms` to
- * the time of the newest entry. Returns 0, GS_ENOMEM, or GS_ECORRUPT if the entries are malformed. */
+/* Appends to `out` the header, lines and index of a file for these idempotency entries. Sets `*ret_newest_ms` to the
+ * time of the newest entry. Returns 0 or GS_ECORRUPT if the entries are malformed. */
 int gs_request_run_index(struct gs_slice entries, struct gs_buffer *out, uint64_t *ret_newest_ms);
 
 /* Opens the file in `folder`. With `verifies`, it also reads and checks all entries. Returns 0 or GS_ENOTFOUND. */
@@ -66,7 +66,7 @@ uint64_t gs_request_run_fingerprint(const struct gs_request_run *run, uint64_t p
  * Returns GS_ENOTFOUND if damage may hide such an entry. */
 int gs_request_run_find(const struct gs_request_run *run, uint64_t fingerprint,
                         int (*visit)(void *context, struct gs_slice entry), void *context);
-/* Visits all undamaged entries, newest first. Returns 0, the first error of `visit`, or GS_ENOMEM. */
+/* Visits all undamaged entries, newest first. Returns 0 or the first error of `visit`. */
 int gs_request_run_visit(const struct gs_request_run *run, int (*visit)(void *context, struct gs_slice entry),
                          void *context);
 

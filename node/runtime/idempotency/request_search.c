@@ -15,23 +15,22 @@ void gs_request_search_begin(struct gs_request_search *search, const char *folde
     gs_idempotency_name(key, search->name);
 }
 
-/* Sets `*ret_entry` to NULL if the bytes are malformed. Returns 0 or GS_ENOMEM. */
-static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_idempotency_entry **ret_entry) {
+/* Sets `*ret_entry` to NULL if the bytes are malformed. */
+static void decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_idempotency_entry **ret_entry) {
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
     *ret_entry = gs_idempotency_read(&reader, arena);
-    return *ret_entry == NULL && reader.error == 0 ? GS_ENOMEM : 0;
 }
 
 static int add_found(void *context, struct gs_slice bytes) {
     struct gs_request_search *search = context;
     struct gs_idempotency_entry *entry = NULL;
-    const int error = decode(bytes, search->arena, &entry);
+    decode(bytes, search->arena, &entry);
     if (entry != NULL && memcmp(entry->name, search->name, sizeof entry->name) == 0) {
         entry->older = search->found;
         search->found = entry;
     }
-    return error;
+    return 0;
 }
 
 int gs_request_search_run(struct gs_request_search *search, const struct gs_run_name *name) {
@@ -122,7 +121,7 @@ static int collect(void *context, struct gs_slice bytes) {
     struct collection *collection = context;
     struct gs_idempotency_entry *entry = NULL;
     struct gs_arena arena = {0};
-    const int error = decode(bytes, &arena, &entry);
+    decode(bytes, &arena, &entry);
     if (entry != NULL && is_revocation(entry)) {
         gs_buffer_append(&collection->revoked, &(uint64_t){identify(entry)}, sizeof(uint64_t));
     } else if (entry != NULL && !is_revoked(collection, entry)) {
@@ -131,7 +130,7 @@ static int collect(void *context, struct gs_slice bytes) {
         collection->count++;
     }
     gs_arena_close(&arena);
-    return error != 0 || collection->revoked.failed != 0 || collection->count == collection->most ? ENOUGH : 0;
+    return collection->count == collection->most ? ENOUGH : 0;
 }
 
 uint32_t gs_request_search_newest(const char *folder, struct gs_run_file *runs, uint32_t run_count, uint32_t most,
@@ -149,7 +148,6 @@ uint32_t gs_request_search_newest(const char *folder, struct gs_run_file *runs, 
             result = out->failed = GS_EIO;
         }
     }
-    out->failed = out->failed != 0 ? out->failed : collection.entries.failed;
     for (size_t end = collection.entries.length; out->failed == 0 && end > 0;) {
         uint32_t length;
         memcpy(&length, collection.entries.bytes + end - sizeof length, sizeof length);

@@ -23,7 +23,7 @@ uint64_t gs_request_fingerprint(const struct gs_idempotency *key);
 /* Borrows the folder and the arena. */
 void gs_request_search_begin(struct gs_request_search *search, const char *folder, const struct gs_idempotency *key,
                              struct gs_arena *arena);
-/* Searches one run. Returns 0, GS_ENOMEM, or GS_ENOTFOUND if the run may have an entry that cannot be read. */
+/* Searches one run. Returns 0 or GS_ENOTFOUND if the run may have an entry that cannot be read. */
 int gs_request_search_run(struct gs_request_search *search, const struct gs_run_name *name);
 /* Ends the search. Returns the entries from `since_ms` on that are not revoked, as gs_key_files.find does. */
 const struct gs_idempotency_entry *gs_request_search_result(struct gs_request_search *search, uint64_t since_ms);

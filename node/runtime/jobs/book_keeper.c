@@ -30,9 +30,6 @@ int gs_book_keeper_new(const char *database_url, struct gs_book_keeper **ret_kee
         return 0;
     }
     struct gs_book_keeper *keeper = calloc(1, sizeof *keeper);
-    if (keeper == NULL) {
-        return GS_ENOMEM;
-    }
     int error = engine->open_books(database_url, &keeper->books);
     if (error != 0) {
         free(keeper);
@@ -84,12 +81,11 @@ static int visit_file(void *context, const char *name, struct gs_slice bytes) {
     }
     struct gs_buffer copy = {0};
     gs_buffer_append(&copy, bytes.bytes, bytes.length);
-    if (copy.failed == 0 && copy.length > 0) {
+    if (copy.length > 0) {
         move->keeper->books->methods->put(move->keeper->books, GS_BOOK_JOBS, name, &copy);
     }
-    int error = copy.failed;
     gs_buffer_close(&copy);
-    return error;
+    return 0;
 }
 
 int gs_book_keeper_visit(struct gs_book_keeper *keeper, const struct gs_note_place *place, gs_notes_fn visit,
@@ -120,9 +116,7 @@ void gs_book_keeper_begin(struct gs_book_keeper *keeper, const struct gs_core *c
     }
     struct gs_buffer number = {0};
     gs_buffer_printf(&number, "%" PRIu64, gs_core_conflicts_recorded(core));
-    if (number.failed == 0) {
-        keeper->books->methods->put(keeper->books, GS_BOOK_NO_CONFLICTS, "", &number);
-    }
+    keeper->books->methods->put(keeper->books, GS_BOOK_NO_CONFLICTS, "", &number);
     gs_buffer_close(&number);
     keeper->conflicts = 0;
     keeper->looks = 0;
@@ -135,8 +129,8 @@ static void look_for_conflicts(struct gs_book_keeper *keeper, const struct gs_co
     }
     struct gs_buffer list = {0};
     uint64_t last = keeper->conflicts;
-    if (gs_core_write_conflicts(core, keeper->conflicts, CONFLICTS_A_LOOK, &list, &last) == 0 &&
-        last > keeper->conflicts) {
+    gs_core_write_conflicts(core, keeper->conflicts, CONFLICTS_A_LOOK, &list, &last);
+    if (last > keeper->conflicts) {
         char name[24];
         snprintf(name, sizeof name, "%" PRIu64, last);
         keeper->books->methods->put(keeper->books, GS_BOOK_CONFLICTS, name, &list);
@@ -152,7 +146,8 @@ void gs_book_keeper_look(struct gs_book_keeper *keeper, const struct gs_core *co
     look_for_conflicts(keeper, core);
     if (keeper->looks++ % PEERS_EVERY == PEERS_FIRST) {
         struct gs_buffer list = {0};
-        if (gs_core_write_peers(core, &list) == 0 && list.length > 2) {
+        gs_core_write_peers(core, &list);
+        if (list.length > 2) {
             keeper->books->methods->put(keeper->books, GS_BOOK_PEERS, "", &list);
         }
         gs_buffer_close(&list);

@@ -12,7 +12,7 @@
 
 struct gs_book_keeper;
 
-/* `ret_keeper` is NULL unless the engine has reporting tables. GS_ENOMEM, GS_EIO. */
+/* `ret_keeper` is NULL unless the engine has reporting tables. GS_EIO. */
 int gs_book_keeper_new(const char *database_url, struct gs_book_keeper **ret_keeper);
 /* Writes what waits, unless the database is unavailable. */
 void gs_book_keeper_close(struct gs_book_keeper *keeper);

@@ -66,7 +66,7 @@ static void fill(struct gs_insight_keeper *keeper, struct gs_insight_feed *feed,
     while (keeper->position < keeper->last && gs_mono_ms() < end_ms) {
         bytes.length = 0;
         int error = reader->methods->record(reader, keeper->position + 1, &bytes);
-        if (error == GS_ESTORE || error == GS_EIO || error == GS_ENOMEM) {
+        if (error == GS_ESTORE || error == GS_EIO) {
             break;
         }
         if (error == 0) {
@@ -127,12 +127,8 @@ static void run_round(void *context) {
 static const struct gs_background_kind kind = {
     .step = run_round, .ended = free, .is_low_priority = true, .period_ms = ROUND_EVERY_MS};
 
-int gs_insight_keeper_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
+void gs_insight_keeper_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
     struct gs_insight_keeper *keeper = calloc(1, sizeof *keeper);
-    if (keeper == NULL) {
-        return GS_ENOMEM;
-    }
     keeper->gateway = gateway;
     gs_background_pool_add(pool, &keeper->pooled, &kind, keeper, FIRST_AFTER_MS);
-    return 0;
 }

@@ -14,7 +14,7 @@
 
 enum { GS_INSIGHT_RECORDS_MAX = 1000000 };
 
-/* Starts the job, which borrows `gateway` until `pool` is stopped. Returns 0 or GS_ENOMEM. */
-int gs_insight_keeper_start(struct gs_background_pool *pool, struct gs_gateway *gateway);
+/* Starts the job, which borrows `gateway` until `pool` is stopped. */
+void gs_insight_keeper_start(struct gs_background_pool *pool, struct gs_gateway *gateway);
 
 #endif

@@ -197,9 +197,6 @@ static int load_first(struct gs_key_fetcher *fetcher, struct gs_problem *problem
 int gs_key_fetcher_new(const struct gs_key_fetcher_config *config, struct gs_key_fetcher **ret_fetcher,
                        struct gs_problem *problem) {
     struct gs_key_fetcher *fetcher = calloc(1, sizeof *fetcher);
-    if (fetcher == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
     fetcher->config = *config;
     fetcher->is_standby = config->lease != NULL;
     fetcher->share_ms = UINT64_MAX;

@@ -18,7 +18,7 @@ static bool append(struct reading *reading, const char *bytes, size_t length) {
     if (!reading->is_too_large) {
         gs_buffer_append(reading->text, bytes, length);
     }
-    return !reading->is_too_large && reading->text->failed == 0;
+    return !reading->is_too_large;
 }
 
 static size_t on_body(char *bytes, size_t size, size_t count, void *reading) {
@@ -48,7 +48,7 @@ static int download(const struct gs_key_source *source, atomic_bool *stopping, s
     long status = 0;
     CURL *curl = curl_easy_init();
     CURLcode code = CURLE_FAILED_INIT;
-    if (curl != NULL && prepare(curl, source)) {
+    if (prepare(curl, source)) {
         curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, reason);
         curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, on_body);
         curl_easy_setopt(curl, CURLOPT_WRITEDATA, reading);
@@ -96,5 +96,5 @@ int gs_key_source_read(const struct gs_key_source *source, atomic_bool *stopping
     if (reading.is_too_large) {
         return gs_problem_set(problem, GS_ETOOBIG, NULL, "the key set is larger than %zu bytes", source->bytes_max);
     }
-    return ret_text->failed != 0 ? gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the key set") : error;
+    return error;
 }

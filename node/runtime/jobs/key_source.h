@@ -21,8 +21,8 @@ struct gs_key_source {
 void gs_key_source_init(void);
 
 /* Reads the key set into `ret_text`, which must be empty. Redirects are not followed. A download ends within about a
- * second after `*stopping` is set. On failure, returns GS_EIO, GS_ETOOBIG or GS_ENOMEM, with a message in `problem`
- * that does not contain the URL. */
+ * second after `*stopping` is set. On failure, returns GS_EIO or GS_ETOOBIG, with a message in `problem` that does not
+ * contain the URL. */
 int gs_key_source_read(const struct gs_key_source *source, atomic_bool *stopping, struct gs_buffer *ret_text,
                        struct gs_problem *problem);
 

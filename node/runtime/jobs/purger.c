@@ -56,17 +56,11 @@ static bool put(struct gs_purger *purger, struct gs_slice key, bool is_repetitio
         return false;
     }
     struct key *fresh = malloc(sizeof *fresh + key.length);
-    if (fresh == NULL) {
-        return false;
-    }
     memcpy(fresh->bytes, key.bytes, key.length);
     fresh->next = NULL;
     fresh->is_repetition = is_repetition;
     fresh->entry.key = gs_slice_make(fresh->bytes, key.length);
-    if (gs_table_insert(&purger->waiting, &fresh->entry) != 0) {
-        free(fresh);
-        return false;
-    }
+    gs_table_insert(&purger->waiting, &fresh->entry);
     if (purger->last != NULL) {
         purger->last->next = fresh;
     } else {
@@ -142,16 +136,13 @@ static bool send_purge(struct gs_purger *purger, const struct key *keys) {
     struct curl_slist first = {.data = (char *)header.bytes, .next = purger->headers};
     long status = 0;
     curl_off_t retry_s = 0;
-    CURLcode code = CURLE_OUT_OF_MEMORY;
     purger->reason[0] = '\0';
-    if (body.failed == 0 && header.failed == 0) {
-        curl_easy_setopt(purger->curl, CURLOPT_POSTFIELDS, body.bytes);
-        curl_easy_setopt(purger->curl, CURLOPT_POSTFIELDSIZE, (long)body.length);
-        curl_easy_setopt(purger->curl, CURLOPT_HTTPHEADER, &first);
-        code = curl_easy_perform(purger->curl);
-        curl_easy_getinfo(purger->curl, CURLINFO_RESPONSE_CODE, &status);
-        curl_easy_getinfo(purger->curl, CURLINFO_RETRY_AFTER, &retry_s);
-    }
+    curl_easy_setopt(purger->curl, CURLOPT_POSTFIELDS, body.bytes);
+    curl_easy_setopt(purger->curl, CURLOPT_POSTFIELDSIZE, (long)body.length);
+    curl_easy_setopt(purger->curl, CURLOPT_HTTPHEADER, &first);
+    const CURLcode code = curl_easy_perform(purger->curl);
+    curl_easy_getinfo(purger->curl, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(purger->curl, CURLINFO_RETRY_AFTER, &retry_s);
     retry_s = retry_s < GS_PURGE_RETRY_AFTER_MAX_S ? retry_s : GS_PURGE_RETRY_AFTER_MAX_S;
     purger->retry_after_ms = retry_s > 0 ? 1000 * (uint64_t)retry_s : 0;
     gs_buffer_close(&body);
@@ -239,10 +230,9 @@ static const struct gs_background_kind kind = {.step = step};
 static bool prepare(struct gs_purger *purger, const char *url, const char *header) {
     purger->curl = curl_easy_init();
     purger->headers = curl_slist_append(NULL, "Content-Type: application/json");
-    struct curl_slist *more = curl_slist_append(purger->headers, "Expect:");
-    more = more != NULL && header != NULL ? curl_slist_append(more, header) : more;
-    if (purger->curl == NULL || purger->headers == NULL || more == NULL ||
-        curl_easy_setopt(purger->curl, CURLOPT_URL, url) != CURLE_OK) {
+    purger->headers = curl_slist_append(purger->headers, "Expect:");
+    purger->headers = header != NULL ? curl_slist_append(purger->headers, header) : purger->headers;
+    if (curl_easy_setopt(purger->curl, CURLOPT_URL, url) != CURLE_OK) {
         return false;
     }
     curl_easy_setopt(purger->curl, CURLOPT_NOSIGNAL, 1L);
@@ -275,9 +265,6 @@ void gs_purger_free(struct gs_purger *purger) {
 
 struct gs_purger *gs_purger_new(const char *url, const char *header) {
     struct gs_purger *purger = calloc(1, sizeof *purger);
-    if (purger == NULL) {
-        return NULL;
-    }
     purger->sent_end = &purger->sent;
     curl_global_init(CURL_GLOBAL_DEFAULT);
     pthread_mutex_init(&purger->lock, NULL);

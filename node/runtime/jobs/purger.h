@@ -4,7 +4,7 @@
  * A separate thread makes one call at a time. Keys that arrive within GS_PURGE_GATHER_MS are deduplicated and sent
  * together. A failed call is retried with any new keys, after an increasing delay or its Retry-After. Above
  * GS_PURGE_KEYS_MAX keys, each further key is replaced by its type's key, which purges all aggregates of the type.
- * Pending keys are lost if the node stops or runs out of memory; the cached responses then expire normally.
+ * Pending keys are lost if the node stops; the cached responses then expire normally.
  *
  * A purge does not affect a response that the cache is still fetching, so each key is sent again after
  * GS_PURGE_REPEAT_MS. */
@@ -28,7 +28,7 @@ enum {
 };
 
 /* Starts the thread that posts cache purges to `url`. `header` is an HTTP header ("NAME: VALUE") to send with each, or
- * NULL. Both strings are copied. Returns NULL if memory runs out or the thread cannot start. */
+ * NULL. Both strings are copied. Returns NULL if libcurl rejects the URL or the thread cannot start. */
 struct gs_purger *gs_purger_new(const char *url, const char *header);
 /* Frees the purger, and aborts any HTTP request in progress within a second. NULL is allowed. */
 void gs_purger_free(struct gs_purger *purger);

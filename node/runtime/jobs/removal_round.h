@@ -6,7 +6,7 @@
 #include "node/history/removal.h"
 #include "node/runtime/jobs/remover.h"
 
-enum { GS_ROUND_AGGREGATES = 32 };
+enum { GS_ROUND_AGGREGATES = GS_REMOVAL_AGGREGATES_MAX };
 
 /* The stages of removing erased aggregates' values. They run in this order, except that GS_STAGE_WRITE returns to
  * GS_STAGE_READ. */

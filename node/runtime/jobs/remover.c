@@ -72,8 +72,9 @@ static struct gs_erased_state state_of(const struct item *item, struct gs_shard 
 /* Takes the item. A newer report of the same aggregate makes it unnecessary. */
 static void requeue(struct gs_remover *remover, struct item *item) {
     struct gs_table_entry *newer = NULL;
-    if (gs_table_insert_new(&remover->queued, &item->entry, &newer) != 0 || newer != NULL) {
-        free(item); /* without memory, the next start reports the aggregate again */
+    gs_table_insert_new(&remover->queued, &item->entry, &newer);
+    if (newer != NULL) {
+        free(item);
         return;
     }
     item->next = NULL;
@@ -268,53 +269,41 @@ static const struct gs_background_kind kind = {.prepare = prepare, .step = read_
 
 struct gs_remover *gs_remover_new(const struct gs_remover_config *config) {
     struct gs_remover *remover = calloc(1, sizeof *remover);
-    if (remover == NULL) {
-        return NULL;
-    }
     remover->config = *config;
     randombytes_buf(remover->queued.secret, sizeof remover->queued.secret);
     gs_background_pool_add(config->pool, &remover->pooled, &kind, remover, GS_BACKGROUND_NEVER);
     return remover;
 }
 
-static int add(struct gs_remover *remover, struct gs_slice name) {
+static void add(struct gs_remover *remover, struct gs_slice name) {
     struct item *item = (struct item *)gs_table_find(&remover->queued, name);
     if (item != NULL) {
         item->stored_version = 0;
-        return 0;
+        return;
     }
     item = calloc(1, sizeof *item + name.length);
-    if (item == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(item->name, name.bytes, name.length);
     item->entry.key = gs_slice_make(item->name, name.length);
-    if (gs_table_insert(&remover->queued, &item->entry) != 0) {
-        free(item);
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&remover->queued, &item->entry);
     item->next = remover->first;
     remover->last = remover->first == NULL ? item : remover->last;
     remover->first = item;
-    return 0;
 }
 
-int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, const struct gs_slice *names,
-                   uint32_t count) {
-    int error = 0;
+void gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, const struct gs_slice *names,
+                    uint32_t count) {
     /* Otherwise a step is under way or requested, and its pause must not be shortened. */
     const bool is_idle = remover->store == NULL || (remover->first == NULL && remover->item_count == 0);
     if (remover->store == NULL) {
         remover->is_writing = false; /* the earlier store thread has ended without a completion */
     }
     remover->store = store;
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
-        error = add(remover, names[i]);
+    for (uint32_t i = 0; i < count; i++) {
+        add(remover, names[i]);
     }
     if (is_idle) {
         continue_in(remover, PAUSE_MS);
     }
-    return error;
 }
 
 void gs_remover_detach(struct gs_remover *remover) {

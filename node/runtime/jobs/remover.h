@@ -42,13 +42,11 @@ struct gs_remover_config {
     void *context;
 };
 
-/* Returns NULL when out of memory. */
 struct gs_remover *gs_remover_new(const struct gs_remover_config *config);
 
-/* Queues aggregates, named "type/id", whose erased state is in a stored checkpoint of `store`. Returns 0 or
- * GS_ENOMEM. */
-int gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, const struct gs_slice *names,
-                   uint32_t count);
+/* Queues aggregates, named "type/id", whose erased state is in a stored checkpoint of `store`. */
+void gs_remover_add(struct gs_remover *remover, struct gs_store_thread *store, const struct gs_slice *names,
+                    uint32_t count);
 
 /* Drops all work, because the store thread is about to be stopped. That thread must have ended before the next call of
  * gs_remover_add. NULL is allowed. */

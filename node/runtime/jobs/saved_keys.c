@@ -15,7 +15,7 @@ static void hash_url(const char *url, uint8_t ret_hash[HASH_SIZE]) {
     crypto_generichash(ret_hash, HASH_SIZE, (const uint8_t *)url, strlen(url), NULL, 0);
 }
 
-static int encode(const char *url, const struct gs_saved_keys *keys, struct gs_buffer *out) {
+static void encode(const char *url, const struct gs_saved_keys *keys, struct gs_buffer *out) {
     uint8_t head[HEAD_SIZE];
     hash_url(url, head);
     for (size_t i = HASH_SIZE; i < HEAD_SIZE; i++) {
@@ -23,7 +23,6 @@ static int encode(const char *url, const struct gs_saved_keys *keys, struct gs_b
     }
     gs_buffer_append(out, head, sizeof head);
     gs_buffer_append(out, keys->text.bytes, keys->text.length);
-    return out->failed;
 }
 
 static void decode(struct gs_slice bytes, const char *url, struct gs_saved_keys *ret_keys) {
@@ -33,7 +32,7 @@ static void decode(struct gs_slice bytes, const char *url, struct gs_saved_keys 
         return;
     }
     gs_buffer_append(&ret_keys->text, bytes.bytes + HEAD_SIZE, bytes.length - HEAD_SIZE);
-    for (size_t i = HASH_SIZE; i < HEAD_SIZE && ret_keys->text.failed == 0; i++) {
+    for (size_t i = HASH_SIZE; i < HEAD_SIZE; i++) {
         ret_keys->fetched_ms = ret_keys->fetched_ms << 8 | bytes.bytes[i];
     }
 }
@@ -48,8 +47,8 @@ void gs_saved_keys_read(const char *directory, const char *url, struct gs_saved_
 
 int gs_saved_keys_write(const char *directory, const char *url, const struct gs_saved_keys *keys) {
     struct gs_buffer bytes = {0};
-    int error = encode(url, keys, &bytes);
-    error = error != 0 ? error : gs_notes_put(directory, note_name, gs_slice_make(bytes.bytes, bytes.length));
+    encode(url, keys, &bytes);
+    int error = gs_notes_put(directory, note_name, gs_slice_make(bytes.bytes, bytes.length));
     gs_buffer_close(&bytes);
     return error;
 }
@@ -65,9 +64,10 @@ int gs_saved_keys_read_shared(const char *database_url, const char *url, struct 
 int gs_saved_keys_write_shared(const char *database_url, const char *url, const struct gs_saved_keys *keys) {
     struct gs_buffer bytes = {0};
     struct gs_shared *shared = NULL;
-    int error = encode(url, keys, &bytes);
-    error = error != 0 ? error : gs_shared_open(database_url, GS_SHARED_WRITER, &shared);
-    if (error == 0 && shared != NULL) {
+    encode(url, keys, &bytes);
+    gs_shared_open(database_url, GS_SHARED_WRITER, &shared);
+    int error = 0;
+    if (shared != NULL) {
         error = shared->methods->put_note(shared, note_name, gs_slice_make(bytes.bytes, bytes.length), NULL);
     }
     gs_shared_close(shared);

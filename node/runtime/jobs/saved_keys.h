@@ -18,11 +18,11 @@ struct gs_saved_keys {
 
 /* Reads the key set that was saved for `url` in `directory`. Leaves `ret_keys` empty if there is no readable copy. */
 void gs_saved_keys_read(const char *directory, const char *url, struct gs_saved_keys *ret_keys);
-/* Saves the key set of `url` in `directory`. Returns 0, GS_EIO or GS_ENOMEM. */
+/* Saves the key set of `url` in `directory`. Returns 0 or GS_EIO. */
 int gs_saved_keys_write(const char *directory, const char *url, const struct gs_saved_keys *keys);
 
 /* These two functions read and write the database's copy of the key set of `url`. Only the holder of the lease can
- * write it. They return 0, GS_ESTORE or GS_ENOMEM. */
+ * write it. They return 0 or GS_ESTORE. */
 int gs_saved_keys_read_shared(const char *database_url, const char *url, struct gs_saved_keys *ret_keys);
 int gs_saved_keys_write_shared(const char *database_url, const char *url, const struct gs_saved_keys *keys);
 

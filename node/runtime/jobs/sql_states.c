@@ -91,15 +91,13 @@ static void request_scan(struct gs_sql_states *job, uint64_t delay_ms) {
 static struct item *mark_outdated(struct gs_sql_states *job, struct gs_slice name, enum queue queue) {
     struct item *item = (struct item *)gs_table_find(&job->items, name);
     if (item == NULL) {
-        item = queue != CHANGED || job->items.count < NAMES_MAX ? calloc(1, sizeof *item + name.length) : NULL;
-        if (item != NULL) {
-            item->entry.key = gs_slice_make(memcpy(item->name, name.bytes, name.length), name.length);
-        }
-        if (item == NULL || gs_table_insert(&job->items, &item->entry) != 0) {
-            free(item);
+        if (queue == CHANGED && job->items.count >= NAMES_MAX) {
             request_scan(job, job->config.interval_ms / 2);
             return NULL;
         }
+        item = calloc(1, sizeof *item + name.length);
+        item->entry.key = gs_slice_make(memcpy(item->name, name.bytes, name.length), name.length);
+        gs_table_insert(&job->items, &item->entry);
         TAILQ_INSERT_TAIL(&job->queues[item->queue], item, link);
         enqueue(job, item, queue);
     } else if (item->queue == REJECTED && queue == CHANGED) {
@@ -154,8 +152,8 @@ static bool take_due(struct gs_sql_states *job, enum queue first, enum queue las
     return job->page.count > 0;
 }
 
-/* Fills the page with the listed aggregates among the core's next names. Returns false when out of memory. */
-static bool take_names(struct gs_sql_states *job) {
+/* Fills the page with the listed aggregates among the core's next names. */
+static void take_names(struct gs_sql_states *job) {
     job->last = gs_slice_make(job->cursor, job->cursor_length);
     for (uint32_t i = 0; i < GS_STATE_PAGE_ROWS; i++) {
         struct gs_slice type, id;
@@ -164,9 +162,6 @@ static bool take_names(struct gs_sql_states *job) {
             break;
         }
         uint8_t *copy = gs_arena_copy(&job->page.arena, job->last.bytes, job->last.length);
-        if (copy == NULL) {
-            return false;
-        }
         job->last.bytes = copy;
         if (is_listed(job, job->last)) {
             job->page.rows[job->page.count++] = (struct gs_state_row){.name = job->last};
@@ -174,7 +169,6 @@ static bool take_names(struct gs_sql_states *job) {
             copy[type.length + 1] = UINT8_MAX; /* sorts after all ids of the type */
         }
     }
-    return true;
 }
 
 /* A core that is catching up may still lack most aggregates, whose rows a scan would delete. */
@@ -188,7 +182,10 @@ static enum task choose_task(struct gs_sql_states *job) {
     }
     const bool has_room = job->items.count < NAMES_MAX + GS_STATE_PAGE_ROWS; /* failed names can accumulate */
     if (job->scan != NOTHING && has_room && !gs_core_is_catching_up(*job->config.core)) {
-        return job->scan == LIST || take_names(job) ? job->scan : NOTHING;
+        if (job->scan != LIST) {
+            take_names(job);
+        }
+        return job->scan;
     }
     /* Each failed name is retried alone, so that a state that always fails delays no other. */
     const enum queue last = job->retry_due_ms <= gs_mono_ms() ? REJECTED : FAILED;
@@ -259,7 +256,7 @@ static void write_rows(struct gs_sql_states *job) {
     job->taken = job->page.count;
     for (job->page.count = 0; job->read_error == 0 && job->page.count < job->taken && bytes < READ_BYTES; count++) {
         reads[count] = gs_command_new(GS_COMMAND_READ);
-        job->read_error = reads[count] != NULL ? read_rows(job, reads[count], &bytes) : GS_ENOMEM;
+        job->read_error = read_rows(job, reads[count], &bytes);
     }
     job->table_error = job->read_error == 0 ? job->table->write(job->table, &job->page) : 0;
     while (count > 0) {
@@ -368,17 +365,13 @@ static void done(void *context) {
 
 static const struct gs_background_kind kind = {.prepare = prepare, .step = step, .done = done, .ended = close_table};
 
-int gs_sql_states_start(const struct gs_sql_states_config *config, struct gs_sql_states **ret_job) {
+void gs_sql_states_start(const struct gs_sql_states_config *config, struct gs_sql_states **ret_job) {
     const struct gs_store_engine *engine = gs_store_engine_of(config->database_url, NULL);
     if (engine == NULL || engine->open_state_table == NULL) {
-        return 0;
+        return;
     }
     struct gs_sql_states *job = calloc(1, sizeof *job);
-    struct gs_state_table *table = job != NULL ? engine->open_state_table(config->database_url) : NULL;
-    if (table == NULL) {
-        free(job);
-        return GS_ENOMEM;
-    }
+    struct gs_state_table *table = engine->open_state_table(config->database_url);
     job->config = *config;
     job->table = table;
     job->reads_max = 1;
@@ -388,7 +381,6 @@ int gs_sql_states_start(const struct gs_sql_states_config *config, struct gs_sql
     }
     gs_background_pool_add(config->pool, &job->pooled, &kind, job, 0);
     *ret_job = job;
-    return 0;
 }
 
 void gs_sql_states_free(struct gs_sql_states *job) {
@@ -416,17 +408,13 @@ void gs_sql_states_attach(struct gs_sql_states *job) {
     }
 }
 
-int gs_sql_states_erase(struct gs_sql_states *job, const struct gs_slice *names, uint32_t count) {
+void gs_sql_states_erase(struct gs_sql_states *job, const struct gs_slice *names, uint32_t count) {
     for (uint32_t i = 0; job != NULL && job->table != NULL && i < count; i++) {
         struct item *item = mark_outdated(job, names[i], ERASED);
-        if (item == NULL) {
-            return GS_ENOMEM;
-        }
         job->erasures += item->is_erased ? 0 : 1;
         item->is_erased = true;
         enqueue(job, item, item->queue);
     }
-    return 0;
 }
 
 bool gs_sql_states_is_erasing(const struct gs_sql_states *job) {

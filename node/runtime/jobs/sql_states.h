@@ -28,15 +28,15 @@ struct gs_sql_states_config {
     uint64_t interval_ms;
 };
 
-/* Starts the job, unless the storage engine has no such table. Returns 0 or GS_ENOMEM. */
-int gs_sql_states_start(const struct gs_sql_states_config *config, struct gs_sql_states **ret_job);
+/* Starts the job, unless the storage engine has no such table. */
+void gs_sql_states_start(const struct gs_sql_states_config *config, struct gs_sql_states **ret_job);
 /* Call it after the jobs of the pool have ended. */
 void gs_sql_states_free(struct gs_sql_states *job);
 
 /* Follows the node's core, which has just started. */
 void gs_sql_states_attach(struct gs_sql_states *job);
-/* Deletes the rows of these erased aggregates before all other work, whatever their types. Returns 0 or GS_ENOMEM. */
-int gs_sql_states_erase(struct gs_sql_states *job, const struct gs_slice *names, uint32_t count);
+/* Deletes the rows of these erased aggregates before all other work, whatever their types. */
+void gs_sql_states_erase(struct gs_sql_states *job, const struct gs_slice *names, uint32_t count);
 /* True until those deletions are durable. */
 bool gs_sql_states_is_erasing(const struct gs_sql_states *job);
 

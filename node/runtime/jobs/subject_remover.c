@@ -34,7 +34,8 @@ static void on_step_done(void *context, int error) {
 
 static int add_subject(void *pass, struct gs_slice id, gs_hlc cutoff) {
     (void)cutoff;
-    return gs_subject_pass_add(pass, id);
+    gs_subject_pass_add(pass, id);
+    return 0;
 }
 
 void gs_subject_remover_tick(struct gs_subject_remover *remover, struct gs_store_thread *store,
@@ -44,10 +45,9 @@ void gs_subject_remover_tick(struct gs_subject_remover *remover, struct gs_store
     }
     if (remover->is_due && (!remover->pass.is_active || remover->pass.awaits_repair || remover->pass.awaits_audit)) {
         gs_subject_pass_reset(&remover->pass);
-        remover->is_due = gs_core_visit_erased_subjects(core, NULL, add_subject, &remover->pass) != 0;
-        if (remover->is_due) { /* out of memory; the next tick tries again */
-            gs_subject_pass_reset(&remover->pass);
-        } else if (remover->pass.is_active) {
+        remover->is_due = false;
+        (void)gs_core_visit_erased_subjects(core, NULL, add_subject, &remover->pass);
+        if (remover->pass.is_active) {
             gs_background_request(&remover->job, remover->pass.count / SUBJECTS_PER_MS);
         }
     }

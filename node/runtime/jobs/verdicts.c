@@ -73,15 +73,9 @@ static void ended(void *context) {
 static const struct gs_background_kind kind = {
     .step = run_round, .done = done, .ended = ended, .is_low_priority = true, .period_ms = ROUND_EVERY_MS};
 
-int gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
+void gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
     struct gs_verdicts *verdicts = calloc(1, sizeof *verdicts);
     struct gs_validator *judge = gs_validator_new(&gs_script_calls);
-    if (verdicts == NULL || judge == NULL) {
-        free(verdicts);
-        gs_validator_free(judge);
-        return GS_ENOMEM;
-    }
     *verdicts = (struct gs_verdicts){.gateway = gateway, .judge = judge};
     gs_background_pool_add(pool, &verdicts->pooled, &kind, verdicts, ROUND_EVERY_MS);
-    return 0;
 }

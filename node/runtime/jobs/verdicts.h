@@ -6,7 +6,7 @@
 #include "node/base/system/background_pool.h"
 #include "node/runtime/gateway/gateway.h"
 
-/* Starts the job, which borrows `gateway` until `pool` is stopped. Returns 0 or GS_ENOMEM. */
-int gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway);
+/* Starts the job, which borrows `gateway` until `pool` is stopped. */
+void gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway);
 
 #endif

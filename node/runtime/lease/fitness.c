@@ -2,7 +2,6 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 enum { KEY_TEXT_SIZE = 45, VALUE_SIZE = 128 };
@@ -25,9 +24,6 @@ char *gs_profile_format(const struct gs_profile *profile) {
     char *text = NULL;
     size_t length = 0;
     FILE *out = open_memstream(&text, &length);
-    if (out == NULL) {
-        return NULL;
-    }
     sodium_bin2hex(cluster, sizeof cluster, profile->cluster.bytes, sizeof profile->cluster.bytes);
     gs_public_key_text(&profile->key, key);
     (void)fprintf(out, "cluster %s\nregion %s\nkey %s %s\n", cluster, profile->region, profile->region, key);
@@ -40,11 +36,7 @@ char *gs_profile_format(const struct gs_profile *profile) {
     for (uint32_t i = 0; i < profile->trust->count; i++) {
         format_entry(profile, &profile->trust->entries[i], out);
     }
-    const bool has_failed = ferror(out) != 0;
-    if (fclose(out) != 0 || has_failed) {
-        free(text);
-        return NULL;
-    }
+    (void)fclose(out);
     return text;
 }
 

@@ -26,7 +26,7 @@ struct gs_fitness {
     const char *remedy;                 /* a static text that tells the operator what to do */
 };
 
-/* Returns the profile as lines of `NAME VALUE`, or NULL when out of memory. The caller frees the text. */
+/* Returns the profile as lines of `NAME VALUE`. The caller frees the text. */
 char *gs_profile_format(const struct gs_profile *profile);
 
 /* Decides whether this standby could take over, by comparing its settings (`own_profile`) with the active process's

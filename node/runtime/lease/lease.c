@@ -325,10 +325,7 @@ int gs_lease_new(const char *database_url, uint32_t lease_ms, const struct gs_sh
     randombytes_buf(&id, sizeof id);
     id = id % GS_LEASE_ID_MAX + 1;
     struct gs_lease *lease = calloc(1, sizeof *lease);
-    if (lease == NULL || engine->open_lease(database_url, id, lease_ms, &lease->store) != 0) {
-        free(lease);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the lease");
-    }
+    engine->open_lease(database_url, id, lease_ms, &lease->store);
     lease->policy = (struct gs_lease_policy){.id = id, .lease_ms = lease_ms};
     lease->settings = *settings;
     gs_signal_init(&lease->role_signal);
@@ -337,13 +334,9 @@ int gs_lease_new(const char *database_url, uint32_t lease_ms, const struct gs_sh
     return 0;
 }
 
-int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile, struct gs_problem *problem) {
+void gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile) {
     char *text = gs_profile_format(profile);
-    if (text == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the lease");
-    }
     free(atomic_exchange(&lease->new_profile, text));
-    return 0;
 }
 
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem) {

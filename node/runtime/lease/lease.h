@@ -40,15 +40,16 @@ struct gs_lease_status {
 };
 
 /* Creates the lease handle without connecting. From then on, the process can open other database connections only while
- * it holds the lease (node/store/lease.h), so call this before any other use of the database. If the store is sealed
- * or contradicts `settings`, the process never claims the lease, and status.failure is set. Returns 0, GS_ENOMEM, or
- * GS_EINVAL if the storage engine supports no lease. */
+ * it holds the lease (node/store/lease.h), so call this before any other use of the database. If the store is sealed or
+ * contradicts `settings`, the process never claims the lease, and status.failure is set. Returns 0, or GS_EINVAL if the
+ * storage engine supports no lease. */
 int gs_lease_new(const char *database_url, uint32_t lease_ms, const struct gs_shard_settings *settings,
                  struct gs_lease **ret_lease, struct gs_problem *problem);
 /* Copies this process's profile: the settings in which a standby must match the active process. Call it before
- * gs_lease_start, and whenever they change. Returns 0 or GS_ENOMEM. */
-int gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile, struct gs_problem *problem);
-/* Starts the thread that polls the lease. From then on, the process counts as a standby. Returns 0 or GS_ENOMEM. */
+ * gs_lease_start, and whenever they change. */
+void gs_lease_set_profile(struct gs_lease *lease, const struct gs_profile *profile);
+/* Starts the thread that polls the lease. From then on, the process counts as a standby. Returns 0, or GS_ENOMEM if the
+ * thread cannot start. */
 int gs_lease_start(struct gs_lease *lease, struct gs_problem *problem);
 /* Releases the lease if the process holds it and the database responds, ends the thread and frees `lease`. NULL is
  * allowed. */

@@ -66,6 +66,7 @@ struct gs_loader {
     uv_async_t wake;
     void (*closed)(void *context);
     void *closed_context;
+    bool is_putting; /* the loop is within gs_loader_put, which wakes the thread at its end; only the loop uses it */
 };
 
 static void queue_init(struct queue *queue) {
@@ -141,7 +142,7 @@ static int rebuild(struct gs_history_reader *reader, const struct gs_core_load *
     struct gs_problem problem = {0};
     int error = gs_past_rebuild(&past, load->type, load->id, &point, &state, &problem);
     if (error == 0) {
-        error = gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, ret_state);
+        gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, ret_state);
     }
     gs_past_state_close(&state);
     if (error == GS_ENOTFOUND) {
@@ -181,7 +182,15 @@ static int read_state(struct gs_history_reader *reader, const struct gs_core_loa
 }
 
 static void work_round(struct gs_loader *loader, struct gs_history_reader *reader, struct job *round) {
+    struct gs_history_key keys[ROUND_MAX];
+    uint32_t count = 0;
+    for (const struct job *job = round; job != NULL; job = job->next) {
+        keys[count++] = (struct gs_history_key){job->load.type, job->load.id, job->load.version};
+    }
     int error = reader->methods->begin(reader);
+    if (error == 0 && reader->methods->expect_keys != NULL) {
+        reader->methods->expect_keys(reader, keys, count);
+    }
     for (struct job *job = round; job != NULL; job = job->next) {
         job->error =
             map_reader_error(error != 0 ? error : read_state(reader, &job->load, &job->state, &job->is_rebuilt));
@@ -310,7 +319,9 @@ static void fill_redis(struct gs_loader *loader, const struct job *job) {
 static void ask_thread(struct gs_loader *loader, struct job *job) {
     pthread_mutex_lock(&loader->lock);
     queue_put(&loader->wanted, job);
-    pthread_cond_broadcast(&loader->news);
+    if (!loader->is_putting) {
+        pthread_cond_broadcast(&loader->news);
+    }
     pthread_mutex_unlock(&loader->lock);
 }
 
@@ -453,9 +464,6 @@ static void on_timer(uv_timer_t *timer) {
 
 struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *context) {
     struct gs_loader *loader = calloc(1, sizeof *loader);
-    if (loader == NULL) {
-        return NULL;
-    }
     loader->loop = loop;
     loader->loaded = loaded;
     loader->context = context;
@@ -585,7 +593,7 @@ static void on_redis(struct gs_redis_read *read, enum gs_redis_outcome outcome, 
         return;
     }
     gs_buffer_append(&job->state, bytes.bytes, bytes.length);
-    job->error = job->state.failed;
+    job->error = 0;
     job->from_redis = true;
     respond_later(loader, job);
 }
@@ -597,13 +605,8 @@ static bool is_wanted(const struct gs_redis_read *read, struct gs_slice bytes) {
     return memcmp(hash, job->load.hash, sizeof hash) == 0;
 }
 
-void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *load) {
+static void put(struct gs_loader *loader, const struct gs_core_load *load) {
     struct job *job = calloc(1, sizeof *job);
-    if (job == NULL) {
-        const struct gs_core_loaded failed = {.type = load->type, .id = load->id, .error = GS_EOVERLOADED};
-        loader->loaded(loader->context, &failed, 1);
-        return;
-    }
     job->loader = loader;
     job->store = loader->store;
     job->load = *load;
@@ -624,6 +627,19 @@ void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *load) {
     } else {
         ask_store(loader, job);
     }
+}
+
+/* If each load woke the thread, it could keep pace with this loop, and send a statement for each. */
+void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *loads, uint32_t count) {
+    if (count == 0) {
+        return;
+    }
+    loader->is_putting = true;
+    for (uint32_t i = 0; i < count; i++) {
+        put(loader, &loads[i]);
+    }
+    loader->is_putting = false;
+    pthread_cond_broadcast(&loader->news);
 }
 
 int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state, bool *ret_is_rebuilt) {
@@ -652,7 +668,7 @@ void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep) {
         gs_buffer_append(&key, state->type.bytes, state->type.length);
         gs_buffer_byte(&key, '/');
         gs_buffer_append(&key, state->id.bytes, state->id.length);
-        if (key.failed == 0 && state->state.length < GS_KEEP_LARGE) {
+        if (state->state.length < GS_KEEP_LARGE) {
             gs_redis_put(loader->redis, gs_slice_make(key.bytes, key.length),
                          gs_slice_make(state->state.bytes, state->state.length));
         }

@@ -18,23 +18,23 @@ struct gs_loader;
 /* Receives the results of some requested loads, on the loop. `items` is borrowed for the call. */
 typedef void (*gs_loader_fn)(void *context, const struct gs_core_loaded *items, uint32_t count);
 
-/* Creates a loader of evicted aggregate states, which borrows all arguments. Returns NULL when out of memory. */
+/* Creates a loader of evicted aggregate states, which borrows all arguments. */
 struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *context);
 /* Takes ownership of the Redis cache, which the loader fills and queries first. Call it at most once. */
 void gs_loader_set_redis(struct gs_loader *loader, struct gs_redis *redis);
 /* Returns NULL if the loader has no Redis cache. */
 struct gs_redis *gs_loader_redis(const struct gs_loader *loader);
 
-/* Sets the open store from which states are read. Returns 0, GS_ENOMEM, GS_EIO or GS_ECORRUPT. */
+/* Sets the open store from which states are read. Returns 0, GS_EIO or GS_ECORRUPT. */
 int gs_loader_attach(struct gs_loader *loader, struct gs_store *store);
 /* Discards pending loads without reporting results, because the core is being replaced. */
 void gs_loader_forget(struct gs_loader *loader);
 /* Discards pending loads, because the store is about to be closed. Does not wait. */
 void gs_loader_detach(struct gs_loader *loader);
 
-/* Queues a copy of the request to load an aggregate's state. The loader's callback receives the result, unless the
- * store is detached first. */
-void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *load);
+/* Queues copies of the requests to load the states of aggregates. The loader's callback receives the results, unless
+ * the store is detached first. */
+void gs_loader_put(struct gs_loader *loader, const struct gs_core_load *loads, uint32_t count);
 /* Loads a state synchronously. This is a gs_core_fetch_fn whose context is the loader. */
 int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_buffer *ret_state, bool *ret_is_rebuilt);
 

@@ -48,9 +48,7 @@ static bool read_again(struct gs_warm_list *list) {
 static void note(const struct gs_warm_list *list) {
     struct gs_buffer names = {0};
     gs_view_cache_write_names(gs_gateway_cache(list->gateway), GS_WARM_LIST_MAX, &names);
-    if (names.failed == 0) { /* otherwise the previous list remains */
-        (void)gs_notes_put(list->directory, note_name, gs_slice_make(names.bytes, names.length));
-    }
+    (void)gs_notes_put(list->directory, note_name, gs_slice_make(names.bytes, names.length));
     gs_buffer_close(&names);
 }
 
@@ -88,13 +86,9 @@ static void ended(void *context) {
 static const struct gs_background_kind kind = {
     .prepare = has_work, .step = step, .done = done, .ended = ended, .is_low_priority = true, .finishes_work = true};
 
-int gs_warm_list_start(struct gs_background_pool *pool, struct gs_gateway *gateway, const char *notes_directory) {
+void gs_warm_list_start(struct gs_background_pool *pool, struct gs_gateway *gateway, const char *notes_directory) {
     struct gs_warm_list *list = calloc(1, sizeof *list);
-    if (list == NULL) {
-        return GS_ENOMEM;
-    }
     list->gateway = gateway;
     list->directory = notes_directory;
     gs_background_pool_add(pool, &list->pooled, &kind, list, FIRST_MS);
-    return 0;
 }

@@ -9,7 +9,7 @@
 enum { GS_WARM_LIST_MAX = 20000 /* the most aggregate names that are saved */ };
 
 /* Starts the cache warmer. `notes_directory`, the folder of the node's metadata files (node/store/notes.h), is borrowed
- * until `pool` has stopped. Returns 0 or GS_ENOMEM. */
-int gs_warm_list_start(struct gs_background_pool *pool, struct gs_gateway *gateway, const char *notes_directory);
+ * until `pool` has stopped. */
+void gs_warm_list_start(struct gs_background_pool *pool, struct gs_gateway *gateway, const char *notes_directory);
 
 #endif

@@ -4,8 +4,8 @@
 #include "node/core/actions/call.h"
 #include "node/core/check.h"
 #include "node/core/cold/cold.h"
+#include "node/core/log/beat.h"
 #include "node/core/log/priors.h"
-#include "node/core/log/sharing.h"
 #include "node/core/origins/merged.h"
 #include "node/core/peers/removal_time.h"
 #include "node/core/show/erased_subjects.h"
@@ -61,15 +61,13 @@ static bool publish(struct gs_node *node, const struct gs_update *update, bool s
 static void announce(struct gs_node *node) {
     const struct gs_vector *stored = gs_core_stored(node->core);
     struct gs_causal_head *heads = calloc(stored->count + 1, sizeof *heads);
-    for (uint32_t i = 0; heads != NULL && i < stored->count; i++) {
+    for (uint32_t i = 0; i < stored->count; i++) {
         heads[i].origin = stored->heads[i].origin;
         heads[i].seq = stored->heads[i].seq;
         heads[i].prefix = gs_cursor_prefix(&stored->heads[i].hash);
         gs_core_write_name(node->core, &heads[i].origin, heads[i].region, sizeof heads[i].region);
     }
-    if (heads != NULL) { /* else tokens stay as they are: too little is said, and waited for, until the next commit */
-        (void)gs_causal_gate_announce(gs_gateway_causal_gate(node->gateway), heads, stored->count);
-    }
+    gs_causal_gate_announce(gs_gateway_causal_gate(node->gateway), heads, stored->count);
     free(heads);
 }
 
@@ -124,7 +122,8 @@ static int hide_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
     struct gs_node *node = context;
     node->subject_remover.is_due = true;
     node->subject_cutoff = cutoff > node->subject_cutoff ? cutoff : node->subject_cutoff;
-    return gs_erased_add_subject(gs_gateway_erased(node->gateway), id, cutoff);
+    gs_erased_add_subject(gs_gateway_erased(node->gateway), id, cutoff);
+    return 0;
 }
 
 static int report_subject(void *context, struct gs_slice id, gs_hlc cutoff) {
@@ -152,11 +151,10 @@ static void report_erasures(struct gs_node *node, bool starts, const struct gs_u
 static void follow_erasures(struct gs_node *node, enum gs_core_event_type event, struct gs_update *update) {
     struct gs_erased *erased = gs_gateway_erased(node->gateway);
     const bool starts = event == GS_CORE_START;
-    if (gs_erased_add(erased, update->erased, update->erased_count, starts && !update->reload) != 0 ||
-        gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, node) != 0 ||
-        (update->has_commit && node->subject_cutoff != 0 &&
-         gs_erase_subjects_from_records(&update->commit.records, erased, node->subject_cutoff) == GS_ENOMEM)) {
-        gs_node_fail(node, "out of memory; the node is stopping so that it returns no erased data");
+    gs_erased_add(erased, update->erased, update->erased_count, starts && !update->reload);
+    (void)gs_core_visit_erased_subjects(node->core, starts ? NULL : update, hide_subject, node);
+    if (update->has_commit && node->subject_cutoff != 0) {
+        (void)gs_erase_subjects_from_records(&update->commit.records, erased, node->subject_cutoff);
     }
     if (node->observer.erase != NULL) {
         report_erasures(node, starts, update);
@@ -209,7 +207,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         error = gs_node_commit(node, update);
         pass(event == GS_CORE_MESSAGE, "apply.after");
     } else if (update->note_count > 0 && gs_node_commit(node, update) != 0) { /* the checkpoint may rely on a note */
-        gs_node_fail(node, "out of memory; the node is stopping, because it cannot store its metadata");
+        gs_node_fail(node, "the node is stopping, because it cannot store its metadata");
         return 0;
     }
     if (update->keep != NULL && error == 0 && !is_fetching) {
@@ -219,10 +217,9 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
         gs_store_thread_keep(node->store, update->keep);
         update->keep = NULL;
     }
-    if (update->erased_kept_count > 0 && !update->reload &&
-        (gs_sql_states_erase(node->sql_states, update->erased_kept, update->erased_kept_count) != 0 ||
-         gs_remover_add(node->remover, node->store, update->erased_kept, update->erased_kept_count) != 0)) {
-        gs_node_fail(node, "out of memory; the node is stopping, and removes the erased values after its next start");
+    if (update->erased_kept_count > 0 && !update->reload) {
+        gs_sql_states_erase(node->sql_states, update->erased_kept, update->erased_kept_count);
+        gs_remover_add(node->remover, node->store, update->erased_kept, update->erased_kept_count);
     }
     if (update->requests.length > 0) {
         gs_request_keeper_put(node->requests, &update->requests);
@@ -271,9 +268,7 @@ static int carry_out(struct gs_node *node, enum gs_core_event_type event, struct
     for (uint32_t i = 0; i < update->rebuild_count; i++) {
         gs_rebuilder_put(node->rebuilder, &update->rebuilds[i], node->config.core.trust);
     }
-    for (uint32_t i = 0; i < update->load_count; i++) {
-        gs_loader_put(node->loader, &update->loads[i]);
-    }
+    gs_loader_put(node->loader, update->loads, update->load_count);
     gs_node_carry_out_snapshot(node, update);
     if (update->damaged && gs_recovery_step(&node->recovery, GS_ON_SCAN_REQUESTED) == GS_DO_HEAL) {
         gs_node_heal(node);
@@ -301,10 +296,6 @@ static void follow_catch_up(struct gs_node *node) {
     }
 }
 
-static bool has_waiting_listener(const struct gs_node *node) {
-    return gs_followed_is_delayed(gs_news_followed(gs_gateway_news(node->gateway)), node->core);
-}
-
 uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (node->core == NULL) {
         return 0;
@@ -316,16 +307,11 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (gs_core_is_catching_up(node->core) && !gs_recovery_is_ending(node->recovery)) {
         gs_core_set_unreachable(node->core, gs_transport_count_unreachable(node->transport));
     }
-    gs_sharing_allow(node->core, node->shares_commits &&
-                                     !gs_causal_gate_is_awaited(gs_gateway_causal_gate(node->gateway)) &&
-                                     !has_waiting_listener(node));
+    gs_beat_allow(node->core, !gs_causal_gate_is_awaited(gs_gateway_causal_gate(node->gateway)));
     gs_timers_set_payer(node->core, &node->payer);
     gs_timers_set_off(node->core, node->config.are_timers_off);
     gs_calls_set_observer(node->core, &node->observer);
     (void)gs_core_step(node->core, event, &update);
-    if (has_waiting_listener(node)) {
-        update.next_mono_ms = event->mono_ms; /* the next step commits the change */
-    }
     const struct gs_removal_limit limit = gs_removal_time_limit(node->core);
     gs_removal_clock_set(limit.latest_ms, limit.step_ms);
     gs_node_tell_insight(node, event);
@@ -351,7 +337,7 @@ uint32_t gs_node_step(struct gs_node *node, struct gs_core_event *event) {
     if (update.has_cut) {
         gs_recovery_record(&node->recovery, GS_ON_CUT_DECIDED);
         node->cut = update.cut;
-        (void)gs_vector_copy(&node->unreplicated, &update.unreplicated);
+        gs_vector_copy(&node->unreplicated, &update.unreplicated);
     }
     gs_update_clear(&update);
     if (broken != NULL) {

@@ -164,11 +164,7 @@ static void close_store(struct gs_node *node) {
 
 static void evacuate(struct gs_node *node) {
     node->evacuator = gs_evacuator_new(node->store, node->transport);
-    if (node->evacuator != NULL) {
-        gs_node_drop_links(node); /* a peer sends its vector when a link begins */
-    } else {
-        gs_node_fail(node, node->damage);
-    }
+    gs_node_drop_links(node); /* a peer sends its vector when a link begins */
 }
 
 /* The store may have been unavailable at the start. A standby is checked before it takes the lease. */

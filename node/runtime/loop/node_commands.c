@@ -1,5 +1,5 @@
 /* Passes the commands in the gateway's queue to the core. */
-#include "node/core/log/sharing.h"
+#include "node/core/log/beat.h"
 #include "node/runtime/gateway/gather.h"
 #include "node/runtime/loop/node_impl.h"
 
@@ -64,7 +64,7 @@ void gs_node_on_wake(uv_poll_t *poll, int status, int events) {
     (void)events;
     gs_wake_heard(&node->wake);
     take_commands(node);
-    if (node->core != NULL && gs_sharing_deadline(node->core) != UINT64_MAX &&
+    if (node->core != NULL && gs_beat_is_allowed(node->core) &&
         gs_causal_gate_is_awaited(gs_gateway_causal_gate(node->gateway))) {
         gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_TICK});
     }

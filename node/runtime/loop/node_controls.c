@@ -41,9 +41,7 @@ int gs_node_restore_clock(const struct gs_node_config *config, struct gs_problem
 static int save_clock(const struct gs_node *node, uint64_t now_ms) {
     struct gs_buffer note = {0};
     gs_write_int(&note, (int64_t)(now_ms - gs_machine_ms()));
-    const int error = note.failed != 0
-                          ? note.failed
-                          : gs_notes_put(node->config.notes_directory, NOTE, gs_slice_make(note.bytes, note.length));
+    const int error = gs_notes_put(node->config.notes_directory, NOTE, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
     return error;
 }

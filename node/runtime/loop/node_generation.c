@@ -5,14 +5,15 @@
 #include "node/store/commit_feed.h"
 
 void gs_node_end_generation(struct gs_node *node) {
-    const bool failed = node->core != NULL && node->stored_before.count == 0 &&
-                        gs_vector_copy(&node->stored_before, gs_core_stored(node->core)) != 0;
+    if (node->core != NULL && node->stored_before.count == 0) {
+        gs_vector_copy(&node->stored_before, gs_core_stored(node->core));
+    }
     gs_view_cache_clear(gs_gateway_cache(node->gateway));
     gs_commit_feed_reset(gs_news_commits(gs_gateway_news(node->gateway)));
     gs_erased_doubt_subjects(gs_gateway_erased(node->gateway));
     gs_rebuilder_forget(node->rebuilder);
     gs_request_keeper_forget(node->requests);
-    gs_history_raise_generation(gs_gateway_history(node->gateway), failed);
+    gs_history_raise_generation(gs_gateway_history(node->gateway), false);
 }
 
 void gs_node_begin_generation(struct gs_node *node) {

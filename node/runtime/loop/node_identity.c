@@ -73,13 +73,14 @@ void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_p
                        "stopping. If this is a cloned disk, give the node its own key or stop the other node");
         return;
     }
-    gs_problem_set(ret_problem, GS_ECLUSTER, "GS_SHARD",
-                   "another node with this region's key already serves shard %s: two copies became the same shard in a "
-                   "split; %s",
-                   shard,
-                   node->split.is_tentative
-                       ? "this copy is unchanged, so repeat globalstate split --become on it with the right shard"
-                       : "keep this store, which may have writes, and see docs/runbook.md, \"A split went wrong\"");
+    gs_problem_set(
+        ret_problem, GS_ECLUSTER, "GS_SHARD",
+        "another node with this region's key already serves shard %s: two copies became the same shard in a "
+        "split; %s",
+        shard,
+        node->split.is_tentative
+            ? "this copy is unchanged, so repeat globalstate split --become on it with the right shard"
+            : "keep this store, which may have writes, and see docs/operations/runbook.md, \"A split went wrong\"");
 }
 
 /* Runs once the store is open, so that a rejected start logs nothing else and leaves a running node's witness alone. */
@@ -89,9 +90,6 @@ static int open_witness(struct gs_node *node, struct gs_problem *problem) {
     const gs_cluster *cluster = is_successor ? &config->links : &config->core.cluster;
     if (gs_store_engine_of(config->database_url, NULL)->find != NULL) {
         node->last_write = gs_last_write_open(config->data_directory, &config->core.keys.public_key, cluster);
-        if (node->last_write == NULL) {
-            return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-        }
     }
     node->witness_sought = true;
     if (config->witness_directory == NULL || strcmp(config->witness_directory, "off") == 0) {

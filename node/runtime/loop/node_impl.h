@@ -120,7 +120,6 @@ struct gs_node {
     struct gs_wake wake;               /* by threads that have commands */
     uv_timer_t timer;                  /* the core's next deadline */
     uv_timer_t gather;                 /* runs while writes collect in the gateway's queue */
-    bool shares_commits;               /* see node/core/log/sharing.h */
     bool gather_timed_out;             /* since the last commit */
     uv_timer_t status;                 /* refreshes what /health shows */
     bool is_draining;                  /* after the previous step */
@@ -234,8 +233,8 @@ void gs_node_finish_split(struct gs_node *node, const struct gs_update *update);
 void gs_node_describe_rival(const struct gs_node *node, struct gs_problem *ret_problem);
 
 /* node_shared.c */
-/* 0 or GS_ENOMEM. Does not connect. */
-int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests);
+/* Does not connect. */
+void gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests);
 void gs_node_close_shared(struct gs_node *node);
 /* For a store that was just opened: moves the notes and old idempotency keys to where GS_STANDBY requires them, and
  * reads the witness. */
@@ -266,13 +265,12 @@ void gs_node_carry_out_snapshot(struct gs_node *node, struct gs_update *update);
 void gs_node_on_installed(void *context, int error);
 
 /* node_insight.c */
-/* What it counts events with, as the gateway's. GS_ENOMEM. */
-int gs_node_open_insight(struct gs_node *node);
+/* What it counts events with, as the gateway's. */
+void gs_node_open_insight(struct gs_node *node);
 /* The core has begun, or has heard what became of a commit. */
 void gs_node_tell_insight(struct gs_node *node, const struct gs_core_event *event);
 
 /* node_heal.c */
-/* NULL when out of memory. */
 struct gs_healer *gs_node_new_healer(struct gs_node *node);
 /* Looks for damage in the log and heals it, if the engine can. */
 void gs_node_heal(struct gs_node *node);

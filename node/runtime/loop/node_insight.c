@@ -6,14 +6,11 @@
 #include "node/runtime/gateway/news.h"
 #include "node/store/commit_feed.h"
 
-int gs_node_open_insight(struct gs_node *node) {
+void gs_node_open_insight(struct gs_node *node) {
     const struct gs_trust_entry *ours = gs_trust_find_key(node->config.core.trust, &node->config.core.keys.public_key);
     struct gs_insight_feed *feed = gs_insight_feed_new(ours != NULL ? ours->region : "", node->config.core.shard);
-    if (feed == NULL) {
-        return GS_ENOMEM;
-    }
     gs_gateway_set_insight(node->gateway, feed);
-    return gs_insight_keeper_start(&node->jobs, node->gateway);
+    gs_insight_keeper_start(&node->jobs, node->gateway);
 }
 
 static void pass_names(const struct gs_node *node, struct gs_insight_feed *feed, const struct gs_vector *stored) {

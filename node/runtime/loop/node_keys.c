@@ -28,9 +28,9 @@ int gs_node_list_keys(struct gs_node *node) {
     }
     gs_old_requests_write_list(node->keys.repair.requests, node->shared.files != NULL ? COPIES_LISTED : UINT32_MAX,
                                &list);
-    int error = list.failed;
+    int error = 0;
     node->keys.has_list = node->keys.has_list || list.length > 0;
-    if (error == 0 && node->keys.has_list) {
+    if (node->keys.has_list) {
         error = gs_note_changes_add(&changes, &node->notes, GS_NOTE_KEY_FILES, gs_slice_make(list.bytes, list.length));
         error = error != 0 ? error : gs_store_thread_commit(node->store, 0, &(struct gs_buffer){0}, 0, &changes);
     }

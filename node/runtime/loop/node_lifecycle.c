@@ -84,7 +84,7 @@ static bool writers_are_idle(void *context) {
     return gs_book_keeper_is_idle(node->books) && !gs_sql_states_is_erasing(node->sql_states);
 }
 
-static int open_remover(struct gs_node *node, struct gs_problem *problem) {
+static void open_remover(struct gs_node *node) {
     node->remover = gs_remover_new(&(struct gs_remover_config){.pool = &node->jobs,
                                                                .history = gs_gateway_history(node->gateway),
                                                                .database_url = node->config.database_url,
@@ -94,36 +94,30 @@ static int open_remover(struct gs_node *node, struct gs_problem *problem) {
                                                                .redis = gs_loader_redis(node->loader),
                                                                .writers_are_idle = writers_are_idle,
                                                                .context = node});
-    return node->remover != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
 }
 
-static int start_sql_states(struct gs_node *node, struct gs_problem *problem) {
+static void start_sql_states(struct gs_node *node) {
     const struct gs_sql_states_config config = {.pool = &node->jobs,
                                                 .gateway = node->gateway,
                                                 .core = &node->core,
                                                 .database_url = node->config.database_url,
                                                 .types = node->config.sql_states,
                                                 .interval_ms = node->config.sql_states_interval_ms};
-    return gs_sql_states_start(&config, &node->sql_states) == 0
-               ? 0
-               : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+    gs_sql_states_start(&config, &node->sql_states);
 }
 
 int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node, struct gs_problem *problem) {
     struct gs_node *node = calloc(1, sizeof *node);
     uint8_t secret[16];
     randombytes_buf(secret, sizeof secret);
-    if (node == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
-    }
     node->config = *config;
     node->jobs.loop = config->loop;
     node->memory.bytes = config->memory_bytes;
     node->gateway = gs_gateway_new(config->cache_bytes, secret, nudge, node);
-    if (node->gateway == NULL || gs_wake_open(&node->wake, config->loop, gs_node_on_wake) != 0) {
+    if (gs_wake_open(&node->wake, config->loop, gs_node_on_wake) != 0) {
         gs_gateway_free(node->gateway);
         free(node);
-        return gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+        return gs_problem_set(problem, GS_EIO, "", "cannot create a handle that wakes the event loop");
     }
     gs_causal_gate_set_shard(gs_gateway_causal_gate(node->gateway), config->shard);
     gs_gateway_set_target(node->gateway, config->queue_target_ms);
@@ -142,7 +136,7 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     struct gs_old_requests *requests =
         gs_old_requests_open(path, config->core.idempotency_ms, config->accepts_lost_keys);
     gs_gateway_set_old_requests(node->gateway, requests);
-    bool shared = gs_node_open_shared(node, requests) == 0;
+    gs_node_open_shared(node, requests);
     node->requests =
         requests != NULL ? gs_request_keeper_new(&node->jobs, requests, node->shared.files, on_remembered, node) : NULL;
     gs_node_watch_keys(node, requests);
@@ -156,21 +150,23 @@ int gs_node_start(const struct gs_node_config *config, struct gs_node **ret_node
     node->config.core.fetch_context = node->loader;
     node->rebuilder =
         gs_rebuilder_new(&node->jobs, gs_gateway_history(node->gateway), is_rebuild_awaited, on_rebuilt, node);
-    bool warm_list = gs_warm_list_start(&node->jobs, node->gateway, config->notes_directory) == 0;
+    gs_warm_list_start(&node->jobs, node->gateway, config->notes_directory);
     node->verifier = gs_verifier_new(&node->jobs, gs_gateway_history(node->gateway), &node->core, on_repaired, node);
-    bool verdicts = config->is_detection_off || gs_verdicts_start(&node->jobs, node->gateway) == 0;
+    if (!config->is_detection_off) {
+        gs_verdicts_start(&node->jobs, node->gateway);
+    }
     node->purger = config->purge_url != NULL ? gs_purger_new(config->purge_url, config->purge_header) : NULL;
     bool purger = (config->purge_url != NULL) == (node->purger != NULL);
-    bool insight = gs_node_open_insight(node) == 0;
+    gs_node_open_insight(node);
     bool pulse = gs_gateway_start_pulse(node->gateway, &config->request_priority) == 0;
-    int error = node->requests != NULL && node->rebuilder != NULL && node->loader != NULL && warm_list &&
-                        node->verifier != NULL && verdicts && node->healer != NULL && node->stager != NULL &&
-                        node->disk != NULL && node->backups != NULL && books && shared && purger && pulse && insight
+    int error = requests != NULL && books && purger && pulse
                     ? 0
-                    : gs_problem_set(problem, GS_ENOMEM, "", "out of memory");
+                    : gs_problem_set(problem, GS_ENOMEM, "", "cannot start a thread");
     error = error != 0 ? error : gs_node_open_redis(node, problem);
-    error = error != 0 ? error : open_remover(node, problem);
-    error = error != 0 ? error : start_sql_states(node, problem);
+    if (error == 0) {
+        open_remover(node);
+        start_sql_states(node);
+    }
     error = error != 0 ? error : gs_node_start_transport(node, problem);
     if (error == 0 && config->lease != NULL) {
         error = gs_node_stand_by(node, problem);

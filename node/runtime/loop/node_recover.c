@@ -104,7 +104,7 @@ static void log_invalid_batch(const struct gs_head *first) {
     sodium_bin2hex(origin, sizeof origin, first->origin.bytes, GS_ORIGIN_SIZE);
     gs_log(GS_LOG_ERROR, "rejected",
            "the log has a write that was built on a damaged state; run globalstate salvage --rejected %s:%llu as "
-           "described in docs/runbook.md, \"Peers reject a region's writes\"",
+           "described in docs/operations/runbook.md, \"Peers reject a region's writes\"",
            origin, (unsigned long long)first->seq);
 }
 
@@ -193,8 +193,8 @@ static void count_crash(struct gs_node *node, struct gs_core *core) {
         return;
     }
     node->config.crashed_timer = NULL;
-    int error = gs_timer_crashes_add(core, timer, &note);
-    error = error != 0 ? error : gs_note_place_put(&node->notes, GS_NOTE_TIMER_CRASHES, note);
+    gs_timer_crashes_add(core, timer, &note);
+    int error = gs_note_place_put(&node->notes, GS_NOTE_TIMER_CRASHES, note);
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "note_failed", "cannot store the note " GS_NOTE_TIMER_CRASHES ": %s",
                gs_error_message(error));
@@ -306,7 +306,6 @@ int gs_node_start_store(struct gs_node *node, struct gs_store *opened, struct gs
     node->subject_remover.pass.erased = gs_gateway_erased(node->gateway);
     node->subject_remover.pass.notes_directory = node->config.notes_directory;
     node->subject_remover.pass.database_url = node->config.database_url;
-    node->shares_commits = gs_store_engine_of(node->config.database_url, NULL)->is_server;
     store->feed = gs_news_commits(gs_gateway_news(node->gateway));
     struct gs_store_callbacks callbacks = gs_node_store_callbacks(node);
     struct gs_history_pool *history = gs_gateway_history(node->gateway);

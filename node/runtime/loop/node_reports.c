@@ -6,10 +6,10 @@
 /* A report that does not fit into the link's queue is dropped, because it is requested again. */
 static void send_report(struct gs_node *node, uint64_t link_id, struct gs_buffer *body) {
     struct gs_buffer message = {0};
-    if (body->length > 0 && body->failed == 0) {
+    if (body->length > 0) {
         gs_message_write_report(gs_slice_make(body->bytes, body->length), &message);
     }
-    if (message.length > 0 && message.failed == 0) {
+    if (message.length > 0) {
         (void)gs_transport_send(node->transport, link_id, GS_LANE_FRESH, message.bytes, message.length);
     }
     gs_buffer_close(&message);

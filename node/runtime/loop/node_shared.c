@@ -5,16 +5,12 @@
 #include "node/runtime/idempotency/request_copies.h"
 #include "node/runtime/loop/node_impl.h"
 
-int gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests) {
+void gs_node_open_shared(struct gs_node *node, struct gs_old_requests *requests) {
     if (node->config.lease != NULL) {
         node->shared.prefetch = gs_request_prefetch_new(&node->jobs, requests, node->config.database_url);
-        if (node->shared.prefetch == NULL) {
-            return GS_ENOMEM;
-        }
     }
-    const int error = gs_shared_open(node->config.database_url, GS_SHARED_WRITER, &node->shared.files);
+    gs_shared_open(node->config.database_url, GS_SHARED_WRITER, &node->shared.files);
     node->config.core.has_server = node->shared.files != NULL;
-    return error;
 }
 
 void gs_node_close_shared(struct gs_node *node) {

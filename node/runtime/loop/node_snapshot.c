@@ -44,9 +44,9 @@ static void prepare_graft(struct gs_node *node, struct gs_update *update) {
     update->install = NULL;
     (void)gs_stager_carry_out(node->stager, node->store, update);
     node->graft = gs_graft_new(install, gs_stager_path(node->stager), gs_stager_staged(node->stager), node->transport);
-    update->install = node->graft == NULL ? install : NULL;
-    if (node->graft == NULL || gs_store_thread_call(node->store, do_nothing, on_staged, node) != 0) {
-        gs_node_fail(node, "out of memory; the node is stopping, and repairs its checkpoint after its next start");
+    if (gs_store_thread_call(node->store, do_nothing, on_staged, node) != 0) {
+        gs_node_fail(
+            node, "the store's queue is full; the node is stopping, and repairs its checkpoint after its next start");
     }
 }
 
@@ -80,9 +80,11 @@ void gs_node_on_installed(void *context, int error) {
         gs_recovery_record(&node->recovery, GS_ON_SNAPSHOT_INSTALLED);
     }
     /* The notes of the jobs may not be on the disk yet. */
-    if (error != 0 || (node->successor != NULL && gs_core_hand_on_jobs(node->core, node->successor) != 0)) {
+    if (error != 0) {
         gs_core_free(node->successor);
         node->successor = NULL;
+    } else if (node->successor != NULL) {
+        gs_core_hand_on_jobs(node->core, node->successor);
     }
     gs_node_step(node, &(struct gs_core_event){.type = GS_CORE_INSTALLED, .installed = error});
 }

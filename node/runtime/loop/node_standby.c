@@ -2,7 +2,7 @@
  * has links only while its lease is valid. Without GS_STANDBY, the functions here do nothing. */
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
-#include "node/runtime/gateway/gateway_load.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/runtime/health/notify.h"
 #include "node/runtime/lease/lease.h"
 #include "node/runtime/loop/node_impl.h"

@@ -3,7 +3,7 @@
 #include "node/base/system/process.h"
 #include "node/base/system/queue_delay.h"
 #include "node/core/show/ends.h"
-#include "node/runtime/gateway/gateway_load.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/runtime/gateway/news.h"
 #include "node/runtime/loop/node_impl.h"
 
@@ -17,7 +17,7 @@ static void note_verify(struct gs_node *node, uint64_t runs, uint64_t now_ms) {
     }
 }
 
-/* Out of memory, the gate keeps the earlier ends. Live queries check their cursors after a change notification. */
+/* After an error, the gate keeps the earlier ends. Live queries check their cursors after a change notification. */
 static void publish_ends(struct gs_node *node) {
     struct gs_ends ends = {0};
     if (gs_core_find_ends(node->core, &ends) != 0) {

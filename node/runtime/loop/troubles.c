@@ -5,7 +5,7 @@
 #include "node/base/system/log.h"
 #include "node/base/system/queue_delay.h"
 #include "node/core/show/trouble_text.h"
-#include "node/runtime/gateway/gateway_load.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/runtime/loop/node_impl.h"
 #include "node/store/audit/file.h"
 #include "node/store/engine.h"
@@ -95,7 +95,7 @@ static void add_store(struct looking *looking, const struct gs_node_status *stat
         DETAIL(trouble,
                "the states cannot be recovered from the checkpoint and the truncated log: reads and writes fail");
         REMEDY(trouble, "the node loads a snapshot once the connected regions have all of its events; if that does not "
-                        "happen, see docs/runbook.md, \"A checkpoint is damaged\"");
+                        "happen, see docs/operations/runbook.md, \"A checkpoint is damaged\"");
     } else if (!status->store_ok && !continues_return(looking)) {
         struct gs_trouble *trouble = add(looking, "store_away", "");
         trouble->unready = true;
@@ -155,7 +155,7 @@ static void add_files(struct looking *looking, const struct gs_node_status *stat
         struct gs_trouble *trouble = add(looking, "old_log", "");
         trouble->harmless = trouble->is_notice = true;
         DETAIL(trouble, "an earlier release has set a copy of the log aside, which takes space and slows each erasure");
-        REMEDY(trouble, "%s; see docs/runbook.md, \"An old log remains\"",
+        REMEDY(trouble, "%s; see docs/operations/runbook.md, \"An old log remains\"",
                gs_store_file(looking->node->config.database_url) != NULL
                    ? "delete the files *.aside-* beside the SQLite database"
                    : "run DROP TABLE for global_state.delta_log_aside_* and global_state.log_base_aside_*");
@@ -209,8 +209,10 @@ static void add_jobs(struct looking *looking, const struct gs_node_status *statu
             struct gs_trouble *trouble = add(looking, "job_failing", "");
             trouble->number = job;
             DETAIL(trouble, "the background job %s keeps failing: %s", gs_job_health_name(job), reason);
-            REMEDY(trouble, "correct the cause of this error, and the node retries automatically; see docs/runbook.md, "
-                            "\"A background job keeps failing\"");
+            REMEDY(
+                trouble,
+                "correct the cause of this error, and the node retries automatically; see docs/operations/runbook.md, "
+                "\"A background job keeps failing\"");
         }
     }
 }
@@ -237,7 +239,8 @@ static void add_overload(struct looking *looking, const struct gs_node_status *s
         trouble->patience_ms = OVERLOAD_PATIENCE_MS;
         DETAIL(trouble, "requests arrive faster than this node serves them, and queue for up to %" PRIu64 " ms (%s)",
                gs_queue_delay_ms(worst, now_ms), gs_queue_name(worst));
-        REMEDY(trouble, "reduce the load or add capacity; see docs/runbook.md, \"Requests are slow or fail\"");
+        REMEDY(trouble,
+               "reduce the load or add capacity; see docs/operations/runbook.md, \"Requests are slow or fail\"");
     }
 }
 

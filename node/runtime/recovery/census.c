@@ -30,7 +30,7 @@ static int add_record(void *context, uint64_t position, struct gs_slice bytes) {
     }
     gs_arena_close(&arena);
     census->beat(census->context);
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 static int check_after(struct gs_store *store, uint64_t position, struct census *census, uint64_t sum) {

@@ -8,7 +8,7 @@
 /* Compares `sum` with the census of a complete log: a checksum of each aggregate's number of events
  * (node/model/manifest.h). Records that the history index covers are read only if the index yields another sum. Calls
  * the heartbeat `beat` for each record read. Returns GS_ECORRUPT if the census differs or a record is damaged, and
- * otherwise 0, GS_ESTORE, GS_EIO or GS_ENOMEM. Aggregates that are foreign to `scope` are not counted. */
+ * otherwise 0, GS_ESTORE or GS_EIO. Aggregates that are foreign to `scope` are not counted. */
 int gs_census_check(struct gs_store *store, struct gs_shard scope, uint64_t sum, void (*beat)(void *context),
                     void *context);
 

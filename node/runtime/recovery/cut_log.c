@@ -48,11 +48,10 @@ static int write_note(struct cutting *cutting, bool ours) {
     gs_cut_note_begin(series->count, &note);
     note.bytes[1] = cutting->only_lists ? GS_SAVED_VERSION_LISTED : GS_SAVED_VERSION; /* both take one byte */
     gs_buffer_append(&note, pile->bytes, pile->length);
-    int error = note.failed;
-    if (error == 0 && cutting->config != NULL) {
-        error = gs_saved_records_endorse(&note, cutting->config->trust, &cutting->config->keys);
+    if (cutting->config != NULL) {
+        gs_saved_records_endorse(&note, cutting->config->trust, &cutting->config->keys);
     }
-    error = error != 0 ? error : gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
+    int error = gs_note_place_put(cutting->notes, name, gs_slice_make(note.bytes, note.length));
     gs_buffer_close(&note);
     pile->length = 0;
     series->count = 0;
@@ -64,9 +63,6 @@ static int put_away(struct cutting *cutting, bool ours, struct gs_slice bytes) {
     struct gs_buffer *pile = &cutting->piles[ours];
     gs_buffer_append(pile, bytes.bytes, bytes.length);
     *(ours ? &cutting->report->ours : &cutting->report->others) += 1;
-    if (pile->failed != 0) {
-        return pile->failed;
-    }
     return pile->length >= NOTE_BYTES_FULL ? write_note(cutting, ours) : 0;
 }
 
@@ -110,7 +106,7 @@ static int on_record(void *context, uint64_t position, struct gs_slice record) {
     }
     gs_buffer_append(&cutting->kept, record.bytes, record.length);
     cutting->kept_count++;
-    return cutting->kept.failed;
+    return 0;
 }
 
 int gs_clear_log(const struct gs_note_place *notes) {

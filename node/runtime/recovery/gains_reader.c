@@ -37,14 +37,15 @@ static uint64_t find_start(struct gs_history_reader *reader, const struct gs_gai
 static int on_record(void *context, uint64_t position, struct gs_slice record) {
     struct reading *reading = context;
     reading->beat(reading->context);
-    return gs_gains_recall_record(reading->core, &reading->recall, position, record);
+    gs_gains_recall_record(reading->core, &reading->recall, position, record);
+    return 0;
 }
 
-int gs_gains_read(struct gs_store *store, struct gs_core *core, void (*beat)(void *context), void *context) {
+void gs_gains_read(struct gs_store *store, struct gs_core *core, void (*beat)(void *context), void *context) {
     struct reading reading = {.core = core, .recall = gs_gains_recall_range(core), .beat = beat, .context = context};
     struct gs_history_reader *reader = NULL;
     if (reading.recall.last == 0) {
-        return 0;
+        return;
     }
     uint64_t start = 0;
     int error = store->methods->open_history(store, &reader);
@@ -56,6 +57,7 @@ int gs_gains_read(struct gs_store *store, struct gs_core *core, void (*beat)(voi
         }
         reader->methods->close(reader);
     }
-    error = error != 0 ? error : store->methods->replay_after(store, start, on_record, &reading);
-    return error == GS_ENOMEM ? error : 0;
+    if (error == 0) {
+        (void)store->methods->replay_after(store, start, on_record, &reading);
+    }
 }

@@ -10,7 +10,7 @@ enum { GS_GAINS_READ_EVENTS_MAX = 1000000 /* about this many of the newest event
 
 /* Restores the core's totals for `maxGain` rules from recent log records, and reads nothing if no schema has such a
  * rule. Call it after the log is replayed and before the core is started. It calls the heartbeat `beat` for each
- * record. Returns 0 or GS_ENOMEM, because unreadable records must not prevent startup. */
-int gs_gains_read(struct gs_store *store, struct gs_core *core, void (*beat)(void *context), void *context);
+ * record. It ignores errors, because unreadable records must not prevent startup. */
+void gs_gains_read(struct gs_store *store, struct gs_core *core, void (*beat)(void *context), void *context);
 
 #endif

@@ -66,44 +66,34 @@ static int hand_over(struct reading *reading, struct batch *batch) {
 
 static struct batch *new_batch(enum kind kind, uint32_t states) {
     struct batch *batch = malloc(sizeof *batch + states * sizeof batch->states[0]);
-    if (batch != NULL) {
-        *batch = (struct batch){.kind = kind};
-    }
+    *batch = (struct batch){.kind = kind};
     return batch;
 }
 
-static int copy(struct batch *batch, struct gs_slice from, struct gs_slice *to) {
+static void copy(struct batch *batch, struct gs_slice from, struct gs_slice *to) {
     const void *bytes = from.length > 0 ? gs_arena_copy(&batch->arena, from.bytes, from.length) : "";
     *to = gs_slice_make(bytes, from.length);
     batch->bytes += from.length;
-    return bytes != NULL ? 0 : GS_ENOMEM;
 }
 
 static int hand_over_text(struct reading *reading, struct batch *batch, struct gs_slice text) {
-    if (batch == NULL || copy(batch, text, &batch->text) != 0) {
-        free_batch(batch);
-        return GS_ENOMEM;
-    }
+    copy(batch, text, &batch->text);
     return hand_over(reading, batch);
 }
 
 static int on_checkpoint(void *context, uint64_t low, uint64_t position, struct gs_slice core) {
     struct batch *batch = new_batch(CHECKPOINT, 0);
-    if (batch != NULL) {
-        batch->numbers[0] = low;
-        batch->numbers[1] = position;
-    }
+    batch->numbers[0] = low;
+    batch->numbers[1] = position;
     return hand_over_text(context, batch, core);
 }
 
 static int on_entries(void *context, enum gs_keep_journal journal, uint64_t first, uint64_t last,
                       struct gs_slice entries) {
     struct batch *batch = new_batch(ENTRIES, 0);
-    if (batch != NULL) {
-        batch->journal = journal;
-        batch->numbers[0] = first;
-        batch->numbers[1] = last;
-    }
+    batch->journal = journal;
+    batch->numbers[0] = first;
+    batch->numbers[1] = last;
     return hand_over_text(context, batch, entries);
 }
 
@@ -112,16 +102,12 @@ static int on_state(void *context, const struct gs_keep_state *state) {
     struct gs_slice bytes;
     reading->open = reading->open != NULL ? reading->open : new_batch(STATES, BATCH_STATES);
     struct batch *batch = reading->open;
-    if (batch == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_keep_state *to = &batch->states[batch->count];
     *to = *state;
-    if (copy(batch, state->type, &to->type) != 0 || copy(batch, state->id, &to->id) != 0 ||
-        copy(batch, state->marks.indexed, &to->marks.indexed) != 0 ||
-        copy(batch, gs_slice_make(state->state.bytes, state->state.length), &bytes) != 0) {
-        return GS_ENOMEM;
-    }
+    copy(batch, state->type, &to->type);
+    copy(batch, state->id, &to->id);
+    copy(batch, state->marks.indexed, &to->marks.indexed);
+    copy(batch, gs_slice_make(state->state.bytes, state->state.length), &bytes);
     to->state = (struct gs_buffer){.bytes = (uint8_t *)(uintptr_t)bytes.bytes, .length = bytes.length};
     batch->count++;
     if (batch->count < BATCH_STATES && batch->bytes < BATCH_BYTES) {

@@ -16,7 +16,7 @@ struct gs_kept_taker {
 };
 
 /* Reads the store's checkpoint, and passes it to the callbacks of `taker` on the caller's thread. Returns the result of
- * gs_store_methods.visit_kept, or GS_ENOMEM. */
+ * gs_store_methods.visit_kept, or GS_ENOMEM if the thread cannot start. */
 int gs_kept_read(struct gs_store *store, const struct gs_kept_taker *taker, struct gs_problem *problem);
 
 #endif

@@ -121,10 +121,6 @@ struct gs_last_run *gs_last_run_open(const char *folder, const gs_public_key *ke
                                      struct gs_shard shard, bool is_successor, const char **ret_reason) {
     static const uint8_t magic[MAGIC_SIZE] = "gs-wit1";
     struct gs_last_run *last_run = calloc(1, sizeof *last_run);
-    if (last_run == NULL) {
-        *ret_reason = "out of memory";
-        return NULL;
-    }
     uint8_t *boot = put(last_run->bytes, magic, sizeof magic);
     uint8_t *at = put(boot + BOOT_SIZE, key->bytes, GS_PUBLIC_KEY_SIZE);
     (void)put(at, cluster->bytes, GS_CLUSTER_SIZE);

@@ -58,9 +58,6 @@ struct gs_last_write_file *gs_last_write_open(const char *data_directory, const 
                                               const gs_cluster *cluster) {
     char path[PATH_MAX];
     struct gs_last_write_file *file = malloc(sizeof *file);
-    if (file == NULL) {
-        return NULL;
-    }
     const bool fits = snprintf(path, sizeof path, "%s/last-write", data_directory) < (int)sizeof path;
     *file = (struct gs_last_write_file){.descriptor = fits ? open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600) : -1,
                                         .owner = {*key, *cluster}};

@@ -10,8 +10,8 @@
 
 struct gs_last_write_file;
 
-/* Opens the file, and begins it anew if it is missing, damaged, or from another key or cluster. Blocks. Returns NULL
- * when out of memory. The other functions accept NULL. */
+/* Opens the file, and begins it anew if it is missing, damaged, or from another key or cluster. Blocks. The other
+ * functions accept NULL. */
 struct gs_last_write_file *gs_last_write_open(const char *data_directory, const gs_public_key *key,
                                               const gs_cluster *cluster);
 void gs_last_write_free(struct gs_last_write_file *file);

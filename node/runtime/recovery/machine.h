@@ -1,4 +1,4 @@
-/* The state machine that decides how a node starts, recovers and stops (docs/architecture.md, "Recovery"). It is pure:
+/* The state machine that decides how a node starts, recovers and stops (architecture.md, "Recovery"). It is pure:
  * the loop reports each event, carries out the resulting action, and asks the questions at the end of this file. */
 #ifndef GS_NODE_RUNTIME_RECOVERY_MACHINE_H
 #define GS_NODE_RUNTIME_RECOVERY_MACHINE_H

@@ -74,11 +74,11 @@ static int on_note(void *context, const char *name, struct gs_slice bytes) {
         return gs_problem_set(recovery->problem, error, NULL,
                               "the note %s belongs to another cluster; correct GS_CLUSTER or GS_SHARD", name);
     }
-    return error == 0 || error == GS_ENOMEM
-               ? error
+    return error == 0
+               ? 0
                : gs_problem_set(recovery->problem, GS_EINVAL, NULL,
-                                "the note %s is damaged%s; see docs/runbook.md, \"Metadata is damaged\"", name,
-                                error == GS_EUNTRUSTED ? ", or its key is not trusted" : "");
+                                "the note %s is damaged%s; see docs/operations/runbook.md, \"Metadata is damaged\"",
+                                name, error == GS_EUNTRUSTED ? ", or its key is not trusted" : "");
 }
 
 static int on_record(void *context, uint64_t position, struct gs_slice record) {
@@ -302,7 +302,9 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
             ret_report->invalid = gs_core_invalid_batch(recovery.core);
         }
     }
-    error = error == 0 ? gs_gains_read(store, recovery.core, beat, &recovery) : error;
+    if (error == 0) {
+        gs_gains_read(store, recovery.core, beat, &recovery);
+    }
     if (error != 0) {
         gs_core_free(recovery.core);
         return problem->code != 0 ? error : name_damage(&recovery, error, problem);

@@ -29,7 +29,7 @@ struct gs_recovery_notes {
 /* Makes a core from what `store` holds; it is not started yet. What was kept and does not match its hash, or its log,
  * is named in the report, forgotten, and rebuilt from the log. A record of the log that is damaged ends the recovery:
  * the problem names it. It may update the history index, so the store's thread must not be running. `notes` may be
- * NULL. GS_ECORRUPT, GS_EUNTRUSTED, GS_ESTORE, GS_EIO, GS_ENOMEM. */
+ * NULL. GS_ECORRUPT, GS_EUNTRUSTED, GS_ESTORE, GS_EIO, GS_ENOMEM (no thread). */
 int gs_recover_core(struct gs_store *store, const struct gs_core_config *config, const struct gs_recovery_notes *notes,
                     struct gs_core **ret_core, struct gs_recovery_report *ret_report, struct gs_problem *problem);
 

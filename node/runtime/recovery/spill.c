@@ -29,12 +29,12 @@ static int spill_some(const struct gs_spill *spill, struct gs_core *core, struct
         return error;
     }
     error = gs_pieces_keep(store, keep, beat, context);
-    const int failed = gs_keep_done(core, error);
-    if (error == 0 && failed == 0) {
+    gs_keep_done(core, error);
+    if (error == 0) {
         gs_cold_evict_kept(core, keep, (size_t)(spill->limit / LARGE_SHARE));
     }
     gs_keep_free(keep);
-    return failed != 0 ? failed : error;
+    return error;
 }
 
 int gs_spill_run(struct gs_spill *spill, struct gs_core *core, struct gs_store *store, void (*beat)(void *context),

@@ -20,8 +20,8 @@ struct gs_spill {
 struct gs_spill gs_spill_make(void);
 bool gs_spill_is_due(const struct gs_spill *spill, const struct gs_core *core);
 /* Frees a quarter of the limit. Call it between two records, outside the store's `replay`. The first call discards the
- * store's checkpoint. If the store rejects a write, as with a full disk, the states stay in memory from then on.
- * `beat` is called regularly. Returns 0, GS_ENOMEM or GS_EIO. */
+ * store's checkpoint. If the store rejects a write, as with a full disk, the states stay in memory from then on. `beat`
+ * is called regularly. Returns 0 or GS_EIO. */
 int gs_spill_run(struct gs_spill *spill, struct gs_core *core, struct gs_store *store, void (*beat)(void *context),
                  void *context);
 

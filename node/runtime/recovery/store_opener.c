@@ -32,9 +32,6 @@ static void on_done(uv_work_t *work, int status) {
 int gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
                         void *context) {
     struct opening *opening = calloc(1, sizeof *opening);
-    if (opening == NULL) {
-        return GS_ENOMEM;
-    }
     opening->url = url;
     opening->cluster_name = cluster_name;
     opening->opened = opened;

@@ -25,9 +25,6 @@ struct gs_evacuator {
 
 struct gs_evacuator *gs_evacuator_new(struct gs_store_thread *store, struct gs_transport *transport) {
     struct gs_evacuator *evacuator = calloc(1, sizeof *evacuator);
-    if (evacuator == NULL) {
-        return NULL;
-    }
     evacuator->store = store;
     for (size_t i = 0; i < GS_CORE_PEERS_MAX; i++) {
         evacuator->peers[i].transport = transport;
@@ -81,9 +78,7 @@ static void on_read(void *context, int error) {
         peer->progress = peer->count == 0 ? HAS_LOG : LACKS_RECORDS;
         gs_message_write_batches(GS_BATCHES_LAST, peer->count, gs_slice_make(peer->records.bytes, peer->records.length),
                                  &message);
-        if (message.failed == 0) {
-            (void)gs_transport_send(peer->transport, peer->link, GS_LANE_BULK, message.bytes, message.length);
-        }
+        (void)gs_transport_send(peer->transport, peer->link, GS_LANE_BULK, message.bytes, message.length);
     }
     gs_buffer_close(&message);
     gs_buffer_close(&peer->records);
@@ -122,7 +117,8 @@ void gs_evacuator_message(struct gs_evacuator *evacuator, uint64_t link, struct 
     struct peer *peer = message.kind == GS_MESSAGE_VECTOR ? find_or_add(evacuator, link) : NULL;
     if (peer != NULL && reports_fork(&message)) {
         peer->progress = LACKS_RECORDS;
-    } else if (peer != NULL && !peer->is_reading && gs_vector_copy(&peer->have, &message.vector) == 0) {
+    } else if (peer != NULL && !peer->is_reading) {
+        gs_vector_copy(&peer->have, &message.vector);
         peer->is_reading = gs_store_thread_call(evacuator->store, read_lacking, on_read, peer) == 0;
     }
     gs_message_close(&message);

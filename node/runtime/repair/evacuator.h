@@ -11,8 +11,7 @@
 
 struct gs_evacuator;
 
-/* Creates an evacuator, which sends a damaged store's log to the peers. It borrows `store` and `transport`. Returns
- * NULL when out of memory. */
+/* Creates an evacuator, which sends a damaged store's log to the peers. It borrows `store` and `transport`. */
 struct gs_evacuator *gs_evacuator_new(struct gs_store_thread *store, struct gs_transport *transport);
 /* The store's thread must have ended. NULL is allowed. */
 void gs_evacuator_free(struct gs_evacuator *evacuator);

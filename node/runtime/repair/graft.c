@@ -31,10 +31,7 @@ struct gs_graft {
 struct gs_graft *gs_graft_new(struct gs_core_install *install, const char *stage_path, const struct gs_staged *staged,
                               struct gs_transport *transport) {
     struct gs_graft *graft = calloc(1, sizeof *graft);
-    if (graft != NULL) {
-        *graft =
-            (struct gs_graft){.install = install, .stage_path = stage_path, .staged = staged, .transport = transport};
-    }
+    *graft = (struct gs_graft){.install = install, .stage_path = stage_path, .staged = staged, .transport = transport};
     return graft;
 }
 
@@ -69,8 +66,8 @@ static int on_stored_record(void *context, uint64_t position, struct gs_slice by
 static int scan(struct gs_store *store, void *context) {
     struct gs_graft *graft = context;
     graft->position = store->log_base.position;
-    const int error = gs_vector_copy(&graft->heads, &store->log_base.heads);
-    return error != 0 ? error : store->methods->replay_after(store, graft->position, on_stored_record, graft);
+    gs_vector_copy(&graft->heads, &store->log_base.heads);
+    return store->methods->replay_after(store, graft->position, on_stored_record, graft);
 }
 
 static int append(struct gs_store *store, void *context) {
@@ -116,9 +113,7 @@ static void proceed(struct gs_graft *graft) {
     } else if (graft->link != 0) {
         struct gs_buffer message = {0};
         gs_message_write_vector(&graft->heads, GS_VECTOR_URGENT, &message);
-        if (message.failed == 0) { /* otherwise the peer's next vector leads here again */
-            (void)gs_transport_send(graft->transport, graft->link, GS_LANE_CONTROL, message.bytes, message.length);
-        }
+        (void)gs_transport_send(graft->transport, graft->link, GS_LANE_CONTROL, message.bytes, message.length);
         gs_buffer_close(&message);
     }
 }
@@ -166,7 +161,6 @@ static int take(struct gs_graft *graft, const struct gs_trust *trust, struct gs_
     if (error == 0) {
         gs_buffer_append(&graft->waiting.bytes, bytes.bytes, bytes.length);
         graft->waiting.count++;
-        error = graft->waiting.bytes.failed;
     }
     return error != 0 ? error : advance(graft, &head);
 }
@@ -192,7 +186,7 @@ void gs_graft_message(struct gs_graft *graft, const struct gs_trust *trust, uint
 }
 
 bool gs_graft_is_done(const struct gs_graft *graft, int *ret_error) {
-    const bool is_temporary = graft->error == GS_EIO || graft->error == GS_ENOMEM || graft->error == GS_EOVERLOADED;
+    const bool is_temporary = graft->error == GS_EIO || graft->error == GS_EOVERLOADED;
     *ret_error = is_temporary ? GS_ESTORE : graft->error;
     return !graft->is_busy && (graft->is_kept || graft->error != 0);
 }

@@ -13,8 +13,7 @@
 
 struct gs_graft;
 
-/* Takes `install` on success, and borrows `stage_path` (node/runtime/snapshot/stage.h), `staged` and `transport`.
- * Returns NULL when out of memory. */
+/* Takes `install` on success, and borrows `stage_path` (node/runtime/snapshot/stage.h), `staged` and `transport`. */
 struct gs_graft *gs_graft_new(struct gs_core_install *install, const char *stage_path, const struct gs_staged *staged,
                               struct gs_transport *transport);
 /* The store's thread must have ended. NULL is allowed. */

@@ -51,9 +51,7 @@ struct gs_healer {
 
 struct gs_healer *gs_healer_new(const struct gs_healer_config *config) {
     struct gs_healer *healer = calloc(1, sizeof *healer);
-    if (healer != NULL) {
-        healer->config = *config;
-    }
+    healer->config = *config;
     return healer;
 }
 
@@ -106,11 +104,8 @@ static int walk(struct gs_store *store, void *context) {
     struct gs_healer *healer = context;
     if (!healer->begun) {
         const struct gs_base *base = &store->log_base;
-        int error = gs_damage_begin(&healer->damage, healer->config.cluster, &healer->trust, &base->heads,
-                                    base->position, healer->thorough);
-        if (error != 0) {
-            return error;
-        }
+        gs_damage_begin(&healer->damage, healer->config.cluster, &healer->trust, &base->heads, base->position,
+                        healer->thorough);
         healer->after = base->position;
         healer->begun = true;
     }
@@ -139,11 +134,10 @@ static void end_walk(struct gs_healer *healer) {
         begin_walk(healer, true);
         return;
     }
-    int error = gs_damage_end(&healer->damage);
-    if (error != 0 || healer->damage.hopeless) {
+    gs_damage_end(&healer->damage);
+    if (healer->damage.hopeless) {
         uint32_t left = healer->damage.row_count > 0 ? healer->damage.row_count : 1;
-        finish(healer, 0, left,
-               error != 0 ? gs_error_message(error) : "intact records of the log contradict each other");
+        finish(healer, 0, left, "intact records of the log contradict each other");
     } else if (healer->damage.row_count == 0) {
         finish(healer, 0, 0, "");
     } else {
@@ -216,9 +210,6 @@ static void write_records(struct gs_healer *healer) {
     int error = gs_damage_place(&healer->damage);
     healer->positions = calloc(count, sizeof *healer->positions);
     healer->records = calloc(count, sizeof *healer->records);
-    if (error == 0 && (healer->positions == NULL || healer->records == NULL)) {
-        error = GS_ENOMEM;
-    }
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         const struct gs_damaged_row *row = &healer->damage.rows[i];
         healer->positions[i] = row->position;
@@ -242,9 +233,6 @@ void gs_healer_begin(struct gs_healer *healer, struct gs_store_thread *store, co
         return;
     }
     healer->trust.entries = malloc((trust->count + 1) * sizeof *trust->entries);
-    if (healer->trust.entries == NULL) {
-        return; /* whoever meets the damage next asks again */
-    }
     memcpy(healer->trust.entries, trust->entries, trust->count * sizeof *trust->entries);
     healer->trust.count = trust->count;
     healer->store = store;
@@ -264,13 +252,11 @@ static void ask(struct gs_healer *healer, const struct gs_damage_gap *gap, uint6
     randombytes_buf(&question.session, sizeof question.session);
     gs_snapshot_write(&question, &body);
     gs_message_write_snapshot(gs_slice_make(body.bytes, body.length), &message);
-    if (body.failed == 0 && message.failed == 0) {
-        healer->asked = true;
-        healer->link = link;
-        healer->session = question.session;
-        healer->asked_mono_ms = mono_ms;
-        healer->config.send(healer->config.context, link, gs_slice_make(message.bytes, message.length));
-    }
+    healer->asked = true;
+    healer->link = link;
+    healer->session = question.session;
+    healer->asked_mono_ms = mono_ms;
+    healer->config.send(healer->config.context, link, gs_slice_make(message.bytes, message.length));
     gs_buffer_close(&body);
     gs_buffer_close(&message);
 }

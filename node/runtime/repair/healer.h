@@ -30,7 +30,6 @@ struct gs_healer_config {
     void *context;
 };
 
-/* NULL when out of memory. */
 struct gs_healer *gs_healer_new(const struct gs_healer_config *config);
 /* Lends the search index, which must learn of replaced records, or NULL. Call it before any repair. */
 void gs_healer_set_finder(struct gs_healer *healer, struct gs_finder *finder);

@@ -89,11 +89,12 @@ static void rebuild_one(struct gs_rebuilder *rebuilder, const struct gs_past *pa
     if (job->error == 0) {
         job->version = state.version;
         job->updated = state.updated;
-        job->error =
-            job->rebuild.is_leaf
-                ? gs_digest_leaf_of(&job->rebuild.like, gs_slice_make(job->rebuild.name, strlen(job->rebuild.name)),
-                                    state.aggregate, &job->leaf)
-                : gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, &job->state);
+        if (job->rebuild.is_leaf) {
+            gs_digest_leaf_of(&job->rebuild.like, gs_slice_make(job->rebuild.name, strlen(job->rebuild.name)),
+                              state.aggregate, &job->leaf);
+        } else {
+            gs_aggregate_encode(state.aggregate, GS_ENCODE_FULL, &job->state);
+        }
     }
     gs_past_state_close(&state);
 }
@@ -121,10 +122,8 @@ static struct job *work_from(struct gs_rebuilder *rebuilder, struct job *job) {
         past.reader->erased = gs_history_pool_erased(rebuilder->history);
         gs_history_return_from_job(rebuilder->history, past.reader);
     }
-    if (records != NULL) {
-        gs_past_records_close(records);
-        free(records);
-    }
+    gs_past_records_close(records);
+    free(records);
     return job;
 }
 
@@ -188,38 +187,28 @@ static const struct gs_background_kind kind = {
 struct gs_rebuilder *gs_rebuilder_new(struct gs_background_pool *pool, struct gs_history_pool *history,
                                       gs_rebuild_awaited_fn is_awaited, gs_rebuilt_fn rebuilt, void *context) {
     struct gs_rebuilder *rebuilder = calloc(1, sizeof *rebuilder);
-    if (rebuilder != NULL) {
-        *rebuilder =
-            (struct gs_rebuilder){.history = history, .is_awaited = is_awaited, .rebuilt = rebuilt, .context = context};
-        gs_background_pool_add(pool, &rebuilder->pooled, &kind, rebuilder, GS_BACKGROUND_NEVER);
-    }
+    *rebuilder =
+        (struct gs_rebuilder){.history = history, .is_awaited = is_awaited, .rebuilt = rebuilt, .context = context};
+    gs_background_pool_add(pool, &rebuilder->pooled, &kind, rebuilder, GS_BACKGROUND_NEVER);
     return rebuilder;
 }
 
-static bool copy_trust(struct gs_rebuilder *rebuilder, const struct gs_trust *trust) {
+static void copy_trust(struct gs_rebuilder *rebuilder, const struct gs_trust *trust) {
     bool known = rebuilder->trusted_count == trust->count && rebuilder->trusted != NULL &&
                  memcmp(rebuilder->trusted, trust->entries, trust->count * sizeof *trust->entries) == 0;
     if (known) {
-        return true;
+        return;
     }
     struct gs_trust_entry *copy = malloc((trust->count + 1) * sizeof *copy);
-    if (copy == NULL) {
-        return false;
-    }
     memcpy(copy, trust->entries, trust->count * sizeof *copy);
     free(rebuilder->next_trusted);
     rebuilder->next_trusted = copy;
     rebuilder->next_count = trust->count;
-    return true;
 }
 
 void gs_rebuilder_put(struct gs_rebuilder *rebuilder, struct gs_core_rebuild *rebuild, const struct gs_trust *trust) {
     struct job *job = calloc(1, sizeof *job);
-    if (job == NULL || !copy_trust(rebuilder, trust)) {
-        free(job);
-        rebuilder->rebuilt(rebuilder->context, rebuild->number, GS_ENOMEM, 0, 0, (struct gs_slice){0}, NULL);
-        return;
-    }
+    copy_trust(rebuilder, trust);
     job->rebuild = *rebuild;
     rebuild->cut = (struct gs_vector){0};
     struct job *before = job->rebuild.is_leaf ? rebuilder->last : rebuilder->last_state;

@@ -18,11 +18,10 @@ typedef void (*gs_rebuilt_fn)(void *context, uint64_t number, int error, uint64_
 /* On the loop, before the work for a request begins. If it returns false, the request is answered with GS_EGONE. */
 typedef bool (*gs_rebuild_awaited_fn)(void *context, uint64_t number);
 
-/* Lives, and borrows everything, until `pool` is stopped; no answer comes after that. NULL when out of memory. */
+/* Lives, and borrows everything, until `pool` is stopped; no answer comes after that. */
 struct gs_rebuilder *gs_rebuilder_new(struct gs_background_pool *pool, struct gs_history_pool *history,
                                       gs_rebuild_awaited_fn is_awaited, gs_rebuilt_fn rebuilt, void *context);
-/* Takes the cut of the request. `trust` is copied before this returns. A request that there is no memory for is
- * answered so. */
+/* Takes the cut of the request. `trust` is copied before this returns. */
 void gs_rebuilder_put(struct gs_rebuilder *rebuilder, struct gs_core_rebuild *rebuild, const struct gs_trust *trust);
 /* Forgets what was asked for: no answer comes any more, also none of the round under way. */
 void gs_rebuilder_forget(struct gs_rebuilder *rebuilder);

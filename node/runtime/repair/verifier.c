@@ -37,10 +37,6 @@ static void add_state(void *context, struct gs_slice type, struct gs_slice id, u
     struct state *state = gs_arena_alloc(&verifier->arena, sizeof *state);
     type.bytes = gs_arena_copy(&verifier->arena, type.bytes, type.length);
     id.bytes = gs_arena_copy(&verifier->arena, id.bytes, id.length);
-    if (state == NULL || type.bytes == NULL || id.bytes == NULL) {
-        verifier->error = GS_ENOMEM;
-        return;
-    }
     *state = (struct state){.next = verifier->states, .type = type, .id = id, .version = version};
     verifier->states = state;
 }
@@ -49,7 +45,6 @@ static bool prepare(void *context) {
     struct gs_verifier *verifier = context;
     gs_arena_close(&verifier->arena);
     verifier->states = NULL;
-    verifier->error = 0;
     return *verifier->core != NULL && gs_scan_list(*verifier->core, STEP_STATES, add_state, verifier);
 }
 
@@ -58,7 +53,7 @@ static void step(void *context) {
     struct gs_history_reader *reader = NULL;
     struct gs_kept_state kept = {0};
     const uint64_t begun_ms = gs_mono_ms();
-    int error = verifier->error != 0 ? verifier->error : gs_history_borrow_for_job(verifier->history, false, &reader);
+    int error = gs_history_borrow_for_job(verifier->history, false, &reader);
     for (struct state *it = verifier->states; error == 0 && it != NULL; it = it->next) {
         error = reader->methods->state(reader, it->type, it->id, it->version, &kept);
         it->is_damaged = error == GS_ECORRUPT || error == GS_ENOTFOUND || (error == 0 && kept.version != it->version);
@@ -104,9 +99,6 @@ static const struct gs_background_kind kind = {.prepare = prepare, .step = step,
 struct gs_verifier *gs_verifier_new(struct gs_background_pool *pool, struct gs_history_pool *history,
                                     struct gs_core *const *core, void (*repaired)(void *context), void *context) {
     struct gs_verifier *verifier = calloc(1, sizeof *verifier);
-    if (verifier == NULL) {
-        return NULL;
-    }
     *verifier = (struct gs_verifier){.history = history, .core = core, .repaired = repaired, .context = context};
     gs_background_pool_add(pool, &verifier->pooled, &kind, verifier, GS_BACKGROUND_NEVER);
     return verifier;

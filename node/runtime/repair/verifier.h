@@ -10,8 +10,7 @@
 struct gs_verifier;
 
 /* Creates the job, which lives, and borrows its arguments, until `pool` is stopped. `*core` is the current core, or
- * NULL. `repaired` runs on the event loop after the job has changed the core, which then needs a step. Returns NULL
- * when out of memory. */
+ * NULL. `repaired` runs on the event loop after the job has changed the core, which then needs a step. */
 struct gs_verifier *gs_verifier_new(struct gs_background_pool *pool, struct gs_history_pool *history,
                                     struct gs_core *const *core, void (*repaired)(void *context), void *context);
 /* Begins the work if the core needs it. Call it several times a second, while there is a core. */

@@ -61,7 +61,7 @@ static bool read_record(FILE *file, struct gs_buffer *buffer) {
         gs_buffer_append(buffer, bytes, length);
     }
     free(bytes);
-    return whole && buffer->failed == 0;
+    return whole;
 }
 
 int gs_stage_visit(const char *path, int (*visit)(void *context, struct gs_slice bytes), void *context) {
@@ -132,21 +132,17 @@ static void begin_leaves(struct gs_reader *reader, struct gs_slice bytes) {
     reader->nodes_left = UINT32_MAX;
 }
 
-static int add_mark(struct installation *all, const struct leaf_mark *mark) {
-    if (gs_array_grow(NULL, &all->marks, all->mark_count, &all->mark_capacity, 1024, sizeof *all->marks) != 0) {
-        return GS_ENOMEM;
-    }
+static void add_mark(struct installation *all, const struct leaf_mark *mark) {
+    gs_array_grow(NULL, &all->marks, all->mark_count, &all->mark_capacity, 1024, sizeof *all->marks);
     all->marks[all->mark_count++] = *mark;
-    return 0;
 }
 
 static int mark_record(void *context, struct gs_slice bytes) {
     struct installation *all = context;
     struct gs_reader reader;
-    int error = 0;
     begin_leaves(&reader, bytes);
     uint32_t count = gs_read_array(&reader, UINT32_MAX) / 4;
-    for (uint32_t i = 0; i < count && reader.error == 0 && error == 0; i++) {
+    for (uint32_t i = 0; i < count && reader.error == 0; i++) {
         const uint8_t *begin = reader.at;
         struct leaf leaf;
         read_leaf(&reader, &leaf);
@@ -157,10 +153,10 @@ static int mark_record(void *context, struct gs_slice bytes) {
                                        .length = (uint32_t)(reader.at - begin),
                                        .at = all->record_at + HEAD_SIZE + (uint64_t)(begin - bytes.bytes)};
         gs_buffer_append(&all->names, leaf.name.bytes, leaf.name.length);
-        error = all->names.failed != 0 ? all->names.failed : add_mark(all, &mark);
+        add_mark(all, &mark);
     }
     all->record_at += HEAD_SIZE + bytes.length;
-    return error != 0 ? error : reader.error != 0 ? GS_ECORRUPT : 0;
+    return reader.error != 0 ? GS_ECORRUPT : 0;
 }
 
 static int compare_names(const void *a, const void *b) {
@@ -217,7 +213,7 @@ static int read_part(struct installation *all, uint32_t *ret_count) {
     }
     uint8_t *bytes = calloc(1, length + 1);
     size_t filled = 0;
-    bool whole = bytes != NULL;
+    bool whole = true;
     for (size_t i = begin; i < all->next && whole; i++) {
         const struct leaf_mark *mark = &all->marks[i];
         whole = read_mark(all, mark, bytes + filled);
@@ -227,7 +223,7 @@ static int read_part(struct installation *all, uint32_t *ret_count) {
     if (whole) {
         gs_buffer_append(&all->part, bytes, length);
     }
-    int error = bytes == NULL ? GS_ENOMEM : !whole ? GS_EIO : all->part.failed;
+    int error = !whole ? GS_EIO : 0;
     all->trouble = error == GS_EIO ? unreadable : NULL;
     free(bytes);
     *ret_count = (uint32_t)(all->next - begin);
@@ -302,7 +298,7 @@ static int next_part(void *context, const struct gs_keep **ret_keep) {
 
 static int open_installation(struct installation *all, const char *path) {
     all->states = malloc(PART_LEAVES * sizeof *all->states);
-    int error = all->states != NULL ? gs_stage_visit(path, mark_record, all) : GS_ENOMEM;
+    int error = gs_stage_visit(path, mark_record, all);
     if (error == 0 && all->mark_count > 0) { /* an empty snapshot has no file */
         sort_marks(all);
         all->file = fopen(path, "rb");
@@ -331,8 +327,8 @@ int gs_stage_install(const char *path, struct gs_store *store, const gs_cluster 
                      const struct gs_core_install *install, const struct gs_staged *staged) {
     struct installation all = {.install = install, .staged = staged, .position = GS_STAGE_POSITION};
     struct gs_base base = {.cluster = *cluster, .position = GS_STAGE_POSITION, .clock = install->clock};
-    int error = gs_vector_copy(&base.heads, &install->heads);
-    error = error == 0 ? gs_base_raise_floor(&base, GS_FLOOR_OTHERS, GS_STAGE_POSITION) : error;
+    gs_vector_copy(&base.heads, &install->heads);
+    int error = gs_base_raise_floor(&base, GS_FLOOR_OTHERS, GS_STAGE_POSITION);
     error = error == 0 ? open_installation(&all, path) : error;
     if (error == 0) {
         error =

@@ -17,8 +17,8 @@ enum { GS_STAGE_POSITION = 1 };
 
 /* Returns 0, or GS_EIO and sets errno. */
 int gs_stage_append(const char *path, struct gs_slice bytes);
-/* Visits the records; the file is cut where it ends being whole. 0 (also without a file), the visitor's result, GS_EIO,
- * GS_ENOMEM. */
+/* Visits the records; the file is cut where it ends being whole. 0 (also without a file), the visitor's result,
+ * GS_EIO. */
 int gs_stage_visit(const char *path, int (*visit)(void *context, struct gs_slice bytes), void *context);
 void gs_stage_remove(const char *path);
 /* Makes the empty store one that begins with `install` and with exactly the states of `staged`, whose bytes come from

@@ -33,12 +33,10 @@ struct staging {
 struct gs_stager *gs_stager_new(const char *path, const gs_cluster *cluster,
                                 void (*installed)(void *context, int error), void *context) {
     struct gs_stager *stager = calloc(1, sizeof *stager);
-    if (stager != NULL) {
-        stager->cluster = cluster;
-        stager->installed = installed;
-        stager->context = context;
-        snprintf(stager->path, sizeof stager->path, "%s", path);
-    }
+    stager->cluster = cluster;
+    stager->installed = installed;
+    stager->context = context;
+    snprintf(stager->path, sizeof stager->path, "%s", path);
     return stager;
 }
 
@@ -101,20 +99,20 @@ static void on_performed(void *context, int error) {
 
 /* Takes the contents of `wanted` on success, and otherwise sets `broken`. */
 static bool put(struct gs_stager *stager, struct gs_store_thread *store, struct staging wanted) {
-    struct staging *staging = stager->broken ? NULL : malloc(sizeof *staging);
-    int error = GS_ENOMEM;
-    if (staging != NULL) {
-        *staging = wanted;
-        error = gs_store_thread_call(store, perform, on_performed, staging);
+    stager->is_joining = true;
+    if (stager->broken) {
+        return false;
     }
-    if (error != 0 && !stager->broken) {
+    struct staging *staging = malloc(sizeof *staging);
+    *staging = wanted;
+    const int error = gs_store_thread_call(store, perform, on_performed, staging);
+    if (error != 0) {
         gs_log(GS_LOG_ERROR, "snapshot_failed", "cannot queue a part of the snapshot: %s; the node will retry",
                gs_error_message(error));
+        free(staging);
     }
-    free(error != 0 ? staging : NULL);
     stager->broken = error != 0;
     stager->pending += error == 0 ? 1 : 0;
-    stager->is_joining = true;
     return error == 0;
 }
 

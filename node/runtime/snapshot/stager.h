@@ -8,8 +8,7 @@
 
 struct gs_stager;
 
-/* `installed` is called on the loop, once for each install. `path` is copied, and `cluster` is borrowed. NULL when out
- * of memory. */
+/* `installed` is called on the loop, once for each install. `path` is copied, and `cluster` is borrowed. */
 struct gs_stager *gs_stager_new(const char *path, const gs_cluster *cluster,
                                 void (*installed)(void *context, int error), void *context);
 /* Nothing of it may be on a store's thread. NULL is allowed. */

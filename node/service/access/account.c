@@ -374,17 +374,11 @@ static void sweep(struct gs_accounts *accounts) {
 static struct gs_account *add_account(struct gs_accounts *accounts, struct gs_slice subject) {
     static const struct gs_meter_methods methods = {admit_command, admit_result, charge_command, hold_views};
     struct gs_account *account = calloc(1, sizeof *account + subject.length);
-    if (account == NULL) {
-        return NULL;
-    }
     memcpy(account->subject, subject.bytes, subject.length);
     account->entry.key = gs_slice_make(account->subject, subject.length);
     account->meter.methods = &methods;
     account->all = accounts;
-    if (gs_table_insert(&accounts->table, &account->entry) != 0) {
-        free(account);
-        return NULL;
-    }
+    gs_table_insert(&accounts->table, &account->entry);
     STAILQ_INSERT_TAIL(&accounts->order, account, link);
     return account;
 }
@@ -394,9 +388,7 @@ struct gs_account *gs_account_open(struct gs_accounts *accounts, struct gs_slice
     sweep(accounts);
     struct gs_account *account = (struct gs_account *)gs_table_find(&accounts->table, subject);
     account = account != NULL ? account : add_account(accounts, subject);
-    if (account != NULL) {
-        atomic_fetch_add(&account->references, 1);
-    }
+    atomic_fetch_add(&account->references, 1);
     pthread_mutex_unlock(&accounts->lock);
     return account;
 }
@@ -407,12 +399,10 @@ void gs_account_release(struct gs_account *account) {
 
 struct gs_accounts *gs_accounts_new(const struct gs_budget_limits *limits) {
     struct gs_accounts *accounts = calloc(1, sizeof *accounts);
-    if (accounts != NULL) {
-        accounts->limits = *limits;
-        pthread_mutex_init(&accounts->lock, NULL);
-        randombytes_buf(accounts->table.secret, sizeof accounts->table.secret);
-        STAILQ_INIT(&accounts->order);
-    }
+    accounts->limits = *limits;
+    pthread_mutex_init(&accounts->lock, NULL);
+    randombytes_buf(accounts->table.secret, sizeof accounts->table.secret);
+    STAILQ_INIT(&accounts->order);
     return accounts;
 }
 

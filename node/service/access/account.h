@@ -15,14 +15,13 @@
 struct gs_account;
 struct gs_accounts;
 
-/* Returns NULL when out of memory. */
 struct gs_accounts *gs_accounts_new(const struct gs_budget_limits *limits);
 /* Frees all accounts. Every reference from gs_account_open must have been released. NULL is allowed. */
 void gs_accounts_free(struct gs_accounts *accounts);
 void gs_accounts_write_metrics(struct gs_accounts *accounts, struct gs_buffer *out);
 
 /* Finds or creates the account that tracks the budgets of the player id `subject`. Returns a reference for
- * gs_account_release, or NULL when out of memory. */
+ * gs_account_release. */
 struct gs_account *gs_account_open(struct gs_accounts *accounts, struct gs_slice subject);
 void gs_account_release(struct gs_account *account);
 /* These return the meter through which the core charges work to the player, and the limits of the player's budgets. The

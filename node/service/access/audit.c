@@ -6,6 +6,7 @@
 #include "node/service/access/readiness.h"
 #include "node/service/access/role.h"
 #include "node/service/access/trace_context.h"
+#include "node/service/request/query.h"
 #include "node/service/request/text.h"
 
 #include <globalstate/json.h>
@@ -15,9 +16,24 @@
 enum { NAMED_MAX = 4 /* rules */, METHOD_MAX = 16 /* characters */ };
 enum { WRITING = GS_SCOPE_STATE_WRITE | GS_SCOPE_EVENTS_WRITE | GS_SCOPE_SYNC_WRITE };
 
-static enum gs_audit_kind kind_of(const struct gs_route *route, int status) {
-    if (status >= 400) {
+static const char dry_run[] = "dry run";
+
+/* A route rejects the parameter dryRun unless it supports it, so no write can pass as a dry run. */
+static bool is_dry_run(const struct gs_request *request) {
+    return request->route != NULL &&
+           (request->remark.bytes == (const uint8_t *)dry_run || gs_query_is(request, "dryRun", "true") ||
+            strcmp(request->route->path, "/rollback/consequences") == 0);
+}
+
+/* An export is the only read that always has its own entry, because it hands out personal data. */
+static enum gs_audit_kind kind_of(const struct gs_request *request, int status) {
+    const struct gs_route *route = request->route;
+    if (route == NULL || status >= 400) {
         return GS_AUDIT_REFUSAL;
+    }
+    const bool is_read = (request->method & (GS_METHOD_GET | GS_METHOD_HEAD)) != 0;
+    if (is_dry_run(request) || (is_read && strstr(route->path, "/export") == NULL)) {
+        return GS_AUDIT_READ;
     }
     if (route->scopes == GS_SCOPE_ADMIN) {
         return GS_AUDIT_ADMIN;
@@ -49,6 +65,10 @@ void gs_request_audit_remark(struct gs_request *request, struct gs_slice text) {
     request->remark = gs_slice_make(copy, copy != NULL ? text.length : 0);
 }
 
+void gs_request_audit_dry_run(struct gs_request *request) {
+    request->remark = gs_text_slice(dry_run);
+}
+
 int gs_request_read_reason(struct gs_request *request, struct gs_fault *fault) {
     struct gs_slice value = {0};
     int error = gs_request_header(request, GS_AUDIT_REASON_HEADER, &value, fault);
@@ -57,7 +77,7 @@ int gs_request_read_reason(struct gs_request *request, struct gs_fault *fault) {
                                                &request->reason, fault);
 }
 
-/* Returns "/a/b/c" in the arena, or an empty slice when out of memory. */
+/* Returns "/a/b/c" in the arena. */
 static struct gs_slice join_path(const struct gs_slice *segments, uint32_t count, struct gs_arena *arena) {
     size_t length = count;
     for (uint32_t i = 0; i < count; i++) {
@@ -65,7 +85,7 @@ static struct gs_slice join_path(const struct gs_slice *segments, uint32_t count
     }
     uint8_t *bytes = gs_arena_alloc(arena, length);
     size_t at = 0;
-    for (uint32_t i = 0; bytes != NULL && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         bytes[at++] = '/';
         memcpy(bytes + at, segments[i].bytes, segments[i].length);
         at += segments[i].length;
@@ -158,6 +178,14 @@ static struct gs_slice target_of(struct gs_request *request) {
     return path.length > 0 ? path : sent;
 }
 
+/* An entry with a reason has the timestamp of its first event, so that the event leads to its reason. */
+static uint64_t time_of(const struct gs_request *request) {
+    if (request->reason.length == 0 || request->audited == NULL || request->audited->spans.length == 0) {
+        return gs_wall_ms();
+    }
+    return gs_hlc_ms(((const struct gs_audit_span *)request->audited->spans.bytes)->first);
+}
+
 static bool awaits_entry(const struct gs_request *request, const struct gs_audit_entry *entry) {
     const bool is_change = (request->method & (GS_METHOD_GET | GS_METHOD_HEAD)) == 0 && !request->response.streamed;
     const bool has_written =
@@ -188,14 +216,16 @@ bool gs_request_audit(struct gs_request *request, int status, const struct gs_fa
     gs_buffer_append(&action, request->head.method, strnlen(request->head.method, METHOD_MAX));
     gs_buffer_byte(&action, ' ');
     gs_buffer_text(&action, route != NULL ? route->path : "?");
-    if (fault != NULL && fault->violations.count > 0) {
+    if (is_dry_run(request)) {
+        gs_buffer_printf(&action, " (%s)", dry_run);
+    } else if (fault != NULL && fault->violations.count > 0) {
         name_rules(&fault->violations, &action);
     } else if (status < 400 && request->remark.length > 0) {
         gs_buffer_printf(&action, " (%.*s)", (int)request->remark.length, (const char *)request->remark.bytes);
     }
     struct gs_audit_entry entry = {
-        .kind = route != NULL ? kind_of(route, status) : GS_AUDIT_REFUSAL,
-        .time_ms = gs_wall_ms(),
+        .kind = kind_of(request, status),
+        .time_ms = time_of(request),
         .action = gs_slice_make(action.bytes, action.length),
         .status = status,
         .request_id = gs_text_slice(request->id),

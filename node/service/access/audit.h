@@ -18,6 +18,8 @@ int gs_request_audit_begin(struct gs_request *request, struct gs_fault *fault);
 /* Copies a detail that is not in the path, such as a destination or a reason. It is appended to the audited action if
  * the request succeeds. */
 void gs_request_audit_remark(struct gs_request *request, struct gs_slice text);
+/* Audits the request as a dry run, which counts as a read. The query parameter dryRun needs no call. */
+void gs_request_audit_dry_run(struct gs_request *request);
 /* Records the events of a finished write command, and their aggregates, so that a search of the audit log for their
  * paths also finds this request. */
 void gs_request_audit_write(struct gs_request *request, const struct gs_command *command);

@@ -67,5 +67,5 @@ int gs_audit_query_redacted(const struct gs_service *service, const struct gs_au
     }
     gs_json_end_array(out);
     gs_buffer_close(&entries);
-    return error != 0 ? error : out->failed;
+    return error;
 }

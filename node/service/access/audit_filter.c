@@ -11,6 +11,8 @@ enum { SCAN_ENTRIES = 1000, SCANS_MAX = 10 };
 
 struct page {
     const struct gs_principal *principal;
+    struct gs_slice path; /* unless it is empty, entries must have this target, or one below it */
+    bool needs_reason;
     struct gs_buffer subject; /* the principal's subject, as a JSON string */
     uint32_t room;            /* entries that still fit */
     uint64_t last;            /* the number of the last entry on the page */
@@ -36,12 +38,35 @@ static bool covers(const struct page *page, struct gs_slice entry) {
                       : gs_id_valid(segments[3]) && gs_principal_covers(page->principal, segments[2], segments[3]);
 }
 
-/* Appends the covered ones of `entries`. Returns false if one of them does not fit. */
+/* Consumes `name` at the start of `path`. In audit entries from before release 0.4, ':' may be percent-encoded. */
+static bool skip_name(struct gs_slice *path, struct gs_slice name) {
+    size_t at = 0;
+    for (size_t i = 0; i < name.length; i++) {
+        bool is_encoded = name.bytes[i] == ':' && path->length - at >= 3 &&
+                          gs_slice_is_nocase(gs_slice_make(path->bytes + at, 3), "%3a");
+        if (!is_encoded && (at == path->length || path->bytes[at] != name.bytes[i])) {
+            return false;
+        }
+        at += is_encoded ? 3 : 1;
+    }
+    *path = gs_slice_make(path->bytes + at, path->length - at);
+    return true;
+}
+
+static bool is_wanted(const struct page *page, struct gs_slice entry) {
+    struct gs_slice target = gs_json_string(gs_json_member(entry, "target"));
+    return (page->path.length == 0 ||
+            (skip_name(&target, page->path) && (target.length == 0 || target.bytes[0] == '/'))) &&
+           (!page->needs_reason || gs_json_member(entry, "reason").length > 0) &&
+           (!page->principal->limited || covers(page, entry));
+}
+
+/* Appends the wanted ones of `entries`. Returns false if one of them does not fit. */
 static bool add_covered(struct page *page, struct gs_slice entries, struct gs_buffer *out) {
     struct gs_json_walk walk = gs_json_walk_into(entries);
     while (gs_json_walk_next(&walk)) {
         struct gs_slice entry = gs_json_walk_value(&walk);
-        if (!covers(page, entry)) {
+        if (!is_wanted(page, entry)) {
             continue;
         }
         if (page->room == 0) {
@@ -55,15 +80,17 @@ static bool add_covered(struct page *page, struct gs_slice entries, struct gs_bu
 }
 
 int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
-                           const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next) {
-    if (!principal->limited) {
+                           const struct gs_audit_query *query, bool needs_reason, struct gs_buffer *out,
+                           uint64_t *ret_next) {
+    if (!principal->limited && query->path.length == 0 && !needs_reason) {
         return gs_audit_query_redacted(service, query, out, ret_next);
     }
-    struct page page = {.principal = principal, .room = query->limit};
+    struct page page = {
+        .principal = principal, .path = query->path, .needs_reason = needs_reason, .room = query->limit};
     struct gs_audit_query scan = *query;
     struct gs_buffer entries = {0};
     gs_json_write_string(principal->subject.bytes, principal->subject.length, &page.subject);
-    int error = page.subject.failed;
+    int error = 0;
     bool more = true;
     scan.limit = SCAN_ENTRIES;
     gs_json_array(out, NULL);
@@ -71,7 +98,6 @@ int gs_audit_query_covered(const struct gs_service *service, const struct gs_pri
         uint64_t next = 0;
         entries.length = 0;
         error = gs_audit_query_redacted(service, &scan, &entries, &next);
-        error = error != 0 ? error : entries.failed;
         bool fits = error == 0 && add_covered(&page, gs_slice_make(entries.bytes, entries.length), out);
         scan.before = fits ? next : page.last;
         more = fits && next != 0;

@@ -9,10 +9,11 @@
 #include "node/auth/auth.h"
 #include "node/service/access/audit_erased.h"
 
-/* Queries the audit log like gs_audit_query_redacted, but returns only the entries that `principal` may see. It blocks.
- * If the token has aggregate patterns, one call scans at most 10,000 entries. A page may then be short or empty
- * although `*ret_next` is not 0. */
+/* Queries the audit log like gs_audit_query_redacted, but returns only the entries that `principal` may see, that match
+ * the query's `path`, and that have a reason if `needs_reason`. It blocks. With any of these filters, one call scans at
+ * most 10,000 entries. A page may then be short or empty although `*ret_next` is not 0. */
 int gs_audit_query_covered(const struct gs_service *service, const struct gs_principal *principal,
-                           const struct gs_audit_query *query, struct gs_buffer *out, uint64_t *ret_next);
+                           const struct gs_audit_query *query, bool needs_reason, struct gs_buffer *out,
+                           uint64_t *ret_next);
 
 #endif

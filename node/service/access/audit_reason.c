@@ -75,9 +75,6 @@ int gs_audit_reason_accept(const struct gs_service *service, const struct gs_pri
         return error;
     }
     const void *copy = gs_arena_copy(arena, text, length);
-    if (copy == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *ret_reason = gs_slice_make(copy, length);
     return 0;
 }

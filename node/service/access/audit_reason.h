@@ -14,7 +14,7 @@
 enum { GS_AUDIT_REASON_RATE = 10 /* requests per second and subject, for tokens without a write scope */ };
 
 /* Decodes `value`, the Audit-Reason header of an authenticated request, into `arena`. {NULL, 0} means that the header
- * is absent, and yields an empty reason. On failure, fills in `fault` and returns GS_EINVAL, GS_ERATE or GS_ENOMEM. */
+ * is absent, and yields an empty reason. On failure, fills in `fault` and returns GS_EINVAL or GS_ERATE. */
 int gs_audit_reason_accept(const struct gs_service *service, const struct gs_principal *principal,
                            struct gs_slice value, struct gs_arena *arena, struct gs_slice *ret_reason,
                            struct gs_fault *fault);

@@ -80,21 +80,16 @@ static void charge_draw(struct gs_account *account, const struct gs_action_call 
 
 static void charge_timer(void *context, struct gs_slice player, uint64_t busy_us, const struct gs_command *command) {
     struct gs_account *account = gs_account_open(context, player);
-    if (account != NULL) {
-        gs_account_charge_time(account, busy_us);
-        charge_draw(account, command->request.write.call);
-        if (command->error == 0 && may_have_written(command)) {
-            charge_stored(account, 0, command);
-        }
-        gs_account_release(account);
+    gs_account_charge_time(account, busy_us);
+    charge_draw(account, command->request.write.call);
+    if (command->error == 0 && may_have_written(command)) {
+        charge_stored(account, 0, command);
     }
+    gs_account_release(account);
 }
 
 static uint64_t find_debt_ms(void *context, struct gs_slice player) {
     struct gs_account *account = gs_account_open(context, player);
-    if (account == NULL) {
-        return 0;
-    }
     const uint64_t debt_us = gs_account_debt_us(account);
     gs_account_release(account);
     return debt_us / 1000;
@@ -124,15 +119,12 @@ static int settle_write(struct gs_request *request, struct gs_response *response
     return 0;
 }
 
-/* The state is the rejection by the daily budget, or NULL if there was no memory for it. */
+/* The state is the rejection by the daily budget. */
 static int reject_unless_replayed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_fault *rejection = request->state;
     (void)response;
     if (gs_step_result(request)->error != GS_ENOTFOUND) {
         return 0;
-    }
-    if (rejection == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
     }
     *fault = *rejection;
     return fault->problem.code;
@@ -198,9 +190,6 @@ int gs_budget_begin_wait(struct gs_request *request, struct gs_fault *fault) {
     void *state = request->state;
     struct wait *wait = gs_step_state(request, sizeof *wait, end_wait);
     request->state = state;
-    if (wait == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     wait->pool = gs_request_is_pipelined(request) ? 0 : gs_request_waits_max(request);
     int error = gs_account_begin_query(request->budget.account, wait->pool, &fault->problem);
     if (error == 0) {

@@ -30,7 +30,7 @@ int gs_budget_fit_response(struct gs_request *request, struct gs_fault *fault);
 /* gs_budget_begin_wait and gs_budget_closes_connection also accept a request without a player's account. */
 
 /* Counts the request against the player's limit on streams and waiting requests, until it ends. The call may be
- * repeated. Returns 0, GS_ERATE or GS_ENOMEM. */
+ * repeated. Returns 0 or GS_ERATE. */
 int gs_budget_begin_wait(struct gs_request *request, struct gs_fault *fault);
 
 /* Returns true if the connection must be closed after the response, because the player has too many connections. */

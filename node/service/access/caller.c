@@ -118,15 +118,11 @@ static bool is_cached(const struct gs_credentials *credentials, struct gs_keyrin
            at_s < credentials->principal.expires_s;
 }
 
-static int open_account(const struct gs_request *request, struct gs_credentials *credentials) {
+static void open_account(const struct gs_request *request, struct gs_credentials *credentials) {
     credentials->account =
         gs_account_open(request->service->accounts, gs_player_id(&credentials->principal.player_names));
-    if (credentials->account == NULL) {
-        return GS_ENOMEM;
-    }
     credentials->connections = request->caller->may_block ? 0 : 1;
     (void)gs_account_count_connections(credentials->account, credentials->connections);
-    return 0;
 }
 
 /* Replaces the caller's credentials if the token is valid. An admitted caller has only one token and keeps its
@@ -135,9 +131,6 @@ static int verify(struct gs_request *request, struct gs_slice token, int64_t at_
     struct gs_caller *caller = request->caller;
     struct gs_jwt_outcome outcome;
     struct gs_credentials *credentials = calloc(1, sizeof *credentials + token.length);
-    if (credentials == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = gs_keyring_authenticate(&request->service->keyring, token, at_s, &credentials->principal,
                                         &credentials->keys_seen, &outcome);
     error = gs_token_report(request, token, error, &outcome, fault);
@@ -155,9 +148,8 @@ static int verify(struct gs_request *request, struct gs_slice token, int64_t at_
         gs_credentials_release(credentials);
         return 0;
     }
-    if (credentials->principal.player && open_account(request, credentials) != 0) {
-        gs_credentials_release(credentials);
-        return gs_fault_set(fault, GS_ENOMEM);
+    if (credentials->principal.player) {
+        open_account(request, credentials);
     }
     gs_credentials_release(caller->credentials);
     caller->credentials = credentials;
@@ -215,12 +207,14 @@ static bool is_anonymous(const struct gs_service *service, const struct gs_crede
     return service->auth_off && !credentials->principal.player;
 }
 
-/* A player can have two bans. The one that ends later counts. */
+/* A player can have several bans. The one that ends last counts. */
 static uint64_t find_ban_end(struct gs_bans *bans, const struct gs_principal *principal) {
     char name[GS_ACTOR_NAME_BY_ID_LENGTH];
     const uint64_t by_subject = gs_bans_until(bans, principal->subject);
     const uint64_t by_id =
-        principal->player ? gs_bans_until(bans, gs_actor_name_by_id(gs_player_id(&principal->player_names), name)) : 0;
+        principal->player
+            ? gs_bans_until_by_player_id(bans, gs_actor_name_by_id(gs_player_id(&principal->player_names), name))
+            : 0;
     return by_subject > by_id ? by_subject : by_id;
 }
 
@@ -261,7 +255,7 @@ int gs_request_check_player_ban(struct gs_request *request, struct gs_slice play
     return error == GS_ENOTFOUND ? 0 : gs_fault_set(fault, error);
 }
 
-/* The keys or the list of revoked tokens have changed. Without memory, the check is repeated next time. */
+/* The keys or the list of revoked tokens have changed. */
 static bool is_revoked(struct gs_keyring *keyring, struct gs_credentials *credentials, int64_t at_s) {
     struct gs_principal principal = {0};
     struct gs_jwt_outcome outcome;
@@ -269,7 +263,7 @@ static bool is_revoked(struct gs_keyring *keyring, struct gs_credentials *creden
     int error = gs_keyring_authenticate(keyring, token_of(credentials), at_s, &principal, &generation, &outcome);
     credentials->keys_seen = error == 0 ? generation : credentials->keys_seen;
     gs_principal_close(&principal);
-    return error != 0 && error != GS_ENOMEM;
+    return error != 0;
 }
 
 static enum gs_token_state check(struct gs_service *service, struct gs_credentials *credentials, uint64_t now_ms) {

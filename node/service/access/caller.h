@@ -48,8 +48,8 @@ enum gs_token_state gs_caller_check(struct gs_service *service, struct gs_caller
 /* Only the service calls the remaining functions; the HTTP and WebSocket servers do not. */
 
 /* Sets request->principal from the request's bearer token, or from the connection's token after gs_service_admit.
- * Returns 0, GS_ENOMEM, or GS_ETOKEN for any missing or invalid token. If authentication is off, returns GS_EFORBIDDEN
- * unless the Host header names this machine, which prevents DNS rebinding. */
+ * Returns 0, or GS_ETOKEN for any missing or invalid token. If authentication is off, returns GS_EFORBIDDEN unless the
+ * Host header names this machine, which prevents DNS rebinding. */
 int gs_request_authenticate(struct gs_request *request, struct gs_fault *fault);
 /* Works like gs_request_authenticate, for a token that is not in a header. */
 int gs_request_authenticate_token(struct gs_request *request, struct gs_slice token, struct gs_fault *fault);
@@ -61,8 +61,8 @@ struct gs_slice gs_request_token(const struct gs_request *request);
 /* Returns GS_EBANNED if the request's subject is banned now, and states in `fault` when the ban ends. Bans do not apply
  * if authentication is off. */
 int gs_request_check_ban(struct gs_request *request, struct gs_fault *fault);
-/* Returns GS_EBANNED if the player for whom a server acts is banned under either of its names, or 0 or GS_ENOMEM.
- * `player_id` must be valid. */
+/* Returns GS_EBANNED if the player for whom a server acts is banned under either of its names, or else 0. `player_id`
+ * must be valid. */
 int gs_request_check_player_ban(struct gs_request *request, struct gs_slice player_id, struct gs_fault *fault);
 /* Checks whether the token of a long-running request would still be accepted. Like gs_request_check_ban, it must not be
  * called from a step scheduled by gs_await_disk, which can run on another thread. */

@@ -46,15 +46,12 @@ static struct gs_suspension_stats get_suspension(struct gs_gateway *gateway) {
     return status.core.suspension;
 }
 
-/* Returns GS_ETOKENLOST, with the rest of the token in the fault, or GS_ENOMEM. During a suspension, the rest includes
- * this region's events. The suspended region could otherwise satisfy it, and give the client another lost token. */
+/* Returns GS_ETOKENLOST, with the rest of the token in the fault. During a suspension, the rest includes this region's
+ * events. The suspended region could otherwise satisfy it, and give the client another lost token. */
 static int write_rest(struct gs_request *request, const struct gs_causal_token *token, uint64_t heard_after_ms) {
     struct gs_gateway *gateway = request->service->gateway;
     struct gs_causal_gate *gate = gs_gateway_causal_gate(gateway);
     struct gs_causal_token *rest = gs_arena_alloc(&request->arena, sizeof *rest);
-    if (rest == NULL) {
-        return GS_ENOMEM;
-    }
     char text[GS_CAUSAL_TOKEN_MAX + 1];
     struct gs_buffer out = {0};
     (void)gs_causal_gate_is_lost(gate, token, heard_after_ms, rest);
@@ -66,10 +63,10 @@ static int write_rest(struct gs_request *request, const struct gs_causal_token *
         gs_causal_token_write_mark(gs_causal_gate_shard(gate), gs_gateway_is_successor(gateway), &out);
         gs_buffer_text(&out, text);
     }
-    const void *copy = out.failed == 0 ? gs_arena_copy(&request->arena, out.bytes, out.length) : NULL;
-    request->fault.causal_token = gs_slice_make(copy, copy != NULL ? out.length : 0);
+    const void *copy = gs_arena_copy(&request->arena, out.bytes, out.length);
+    request->fault.causal_token = gs_slice_make(copy, out.length);
     gs_buffer_close(&out);
-    return copy != NULL ? GS_ETOKENLOST : GS_ENOMEM;
+    return GS_ETOKENLOST;
 }
 
 static int check_gate(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -114,9 +111,6 @@ int gs_await_causal(struct gs_request *request, const struct gs_causal_token *to
                     gs_step_fn next) {
     gs_step_push(request, next);
     struct causal_wait *wait = gs_step_state(request, sizeof *wait, leave);
-    if (wait == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     wait->token = token;
     wait->began_ms = gs_mono_ms();
     wait->deadline_ms = wait_ms > 0 ? wait->began_ms + wait_ms + 1 : 0; /* the clock's value is rounded down */
@@ -167,9 +161,6 @@ int gs_await_causal_text(struct gs_request *request, const char *header, struct 
     gs_step_push(request, next);
     struct header_wait *wait = gs_step_state(request, sizeof *wait, NULL);
     struct gs_causal_token *token = gs_arena_alloc(&request->arena, sizeof *token);
-    if (wait == NULL || token == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     if (gs_causal_token_is_foreign(text, gs_gateway_causal_gate(request->service->gateway)) ||
         gs_causal_token_parse(text, token) != 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, header, "is not a token issued by a node");

@@ -66,7 +66,6 @@ static int authenticate(struct gs_request *request, struct gs_slice ticket, stru
         error = gs_request_bearer(request, &token, fault);
     } else if (gs_tickets_take(request->service->tickets, ticket, &stored)) {
         token = gs_slice_make(stored.bytes, stored.length);
-        error = stored.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
     } else {
         error = gs_problem_set(&fault->problem, GS_ETOKEN, "ticket", "the ticket is unknown, already used or expired");
     }

@@ -6,7 +6,7 @@
 
 /* Runs the access checks for a WebSocket handshake, and sets request->principal. It authenticates with `ticket`, or
  * with the bearer token if ticket.bytes is NULL. Returns 0 or the error of the first failed check, such as GS_ESTANDBY,
- * GS_EBUSY, GS_ERATE, GS_EFORBIDDEN, GS_ETOKEN, GS_EBANNED, GS_EREQUEST or GS_ENOMEM. */
+ * GS_EBUSY, GS_ERATE, GS_EFORBIDDEN, GS_ETOKEN, GS_EBANNED or GS_EREQUEST. */
 int gs_handshake_check(struct gs_request *request, struct gs_slice ticket, struct gs_fault *fault);
 /* Checks a replacement token for an open connection (gs_service_renew), including rate limits and bans. The token must
  * have the same subject as `present`, the connection's current identity. */

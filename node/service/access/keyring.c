@@ -2,22 +2,17 @@
 
 #include <sodium.h>
 
-static int open_signatures(struct gs_keyring *keyring, struct gs_problem *problem) {
+static void open_signatures(struct gs_keyring *keyring) {
     uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE];
     randombytes_buf(secret, sizeof secret);
     keyring->signatures = gs_signature_cache_new(secret);
     keyring->auth.policy.provider.cache = keyring->signatures;
-    if (keyring->signatures == NULL) {
-        gs_auth_close(&keyring->auth);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the signature cache");
-    }
-    return 0;
 }
 
 int gs_keyring_open(struct gs_keyring *keyring, const struct gs_auth_config *config, struct gs_problem *problem) {
     int error = gs_auth_init(&keyring->auth, config, problem);
     if (error == 0 && keyring->auth.policy.provider.issuer != NULL) {
-        error = open_signatures(keyring, problem);
+        open_signatures(keyring);
     }
     if (error == 0) {
         pthread_rwlock_init(&keyring->lock, NULL);

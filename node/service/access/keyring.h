@@ -19,7 +19,7 @@ struct gs_keyring {
     atomic_uint generation;                /* of the keys; never 0 once there are any */
 };
 
-/* Zero-initialise first. GS_EINVAL, GS_ENOMEM as gs_auth_init. */
+/* Zero-initialise first. GS_EINVAL as gs_auth_init. */
 int gs_keyring_open(struct gs_keyring *keyring, const struct gs_auth_config *config, struct gs_problem *problem);
 void gs_keyring_close(struct gs_keyring *keyring);
 /* Replaces the node's own keys, or changes nothing and returns what gs_auth_init does. `off` and the presence of a

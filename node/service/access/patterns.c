@@ -101,18 +101,16 @@ static void write_filtered(const struct gs_principal *principal, struct gs_slice
     gs_buffer_byte(out, walk.is_map ? '}' : ']');
 }
 
-int gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json) {
+void gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json) {
     GS_ASSERT(request->route != NULL);
     const char *const *filter = request->route->filters;
     if (filter == NULL || !request->principal->limited || json->length == 0 || json->bytes[0] != '{') {
-        return 0;
+        return;
     }
-    for (; *filter != NULL && json->failed == 0; filter++) {
+    for (; *filter != NULL; filter++) {
         struct gs_buffer copy = {0};
         write_filtered(request->principal, gs_slice_make(json->bytes, json->length), gs_text_slice(*filter + 1), &copy);
         gs_buffer_close(json);
         *json = copy;
     }
-    json->length = json->failed != 0 ? 0 : json->length;
-    return json->failed;
 }

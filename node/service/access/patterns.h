@@ -17,8 +17,7 @@ int gs_patterns_admit(struct gs_request *request, struct gs_fault *fault);
 int gs_patterns_require_type(const struct gs_principal *principal, struct gs_slice type, struct gs_problem *problem);
 
 /* Removes from the response `json` the values that the token's aggregate patterns do not cover. The route's `x-filter`
- * in the OpenAPI document lists the values to check. Text that is not a JSON object stays unchanged. Returns 0, or
- * GS_ENOMEM and leaves `json` empty. */
-int gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json);
+ * in the OpenAPI document lists the values to check. Text that is not a JSON object stays unchanged. */
+void gs_patterns_filter(const struct gs_request *request, struct gs_buffer *json);
 
 #endif

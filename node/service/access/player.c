@@ -122,7 +122,7 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read) {
 static bool is_allowed(struct gs_slice quoted) {
     static const char *const names[] = {/* states */
                                         "aggregateType", "aggregateId", "version", "vectorClock", "state", "updatedAt",
-                                        "region", "expiresAt", "home", "sizes", "items", "failover",
+                                        "region", "expiresAt", "home", "sizes", "items", "failover", "stateOmitted",
                                         /* entries */
                                         "total", "season", "entries", "next", "cursor", "older", "since", "more",
                                         /* calls of actions */
@@ -179,18 +179,17 @@ void gs_player_write_view(const struct gs_view *view, struct gs_buffer *out) {
     gs_buffer_append(out, view->json.bytes + view->servers_part.end, view->json.length - view->servers_part.end);
 }
 
-int gs_player_redact_response(struct gs_response *response) {
+void gs_player_redact_response(struct gs_response *response) {
     const struct gs_slice whole = gs_response_body(response);
     struct gs_buffer redacted = {.memory = response->body.memory};
-    if (whole.length == 0 || response->status == 204 || response->status == 304 || response->body.failed != 0) {
-        return response->body.failed;
+    if (whole.length == 0 || response->status == 204 || response->status == 304) {
+        return;
     }
     if (response->body.length == 0 && response->view->servers_part.end != 0) {
         response->omits_servers_part = true;
-        return 0;
+        return;
     }
     write_document(whole, &redacted);
     gs_buffer_close(&response->body);
     response->body = redacted;
-    return redacted.failed;
 }

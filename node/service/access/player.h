@@ -30,7 +30,7 @@ void gs_player_redact_fault(struct gs_fault *fault, bool may_read);
 /* Appends the view's document to `out`, with only the members that players may see. */
 void gs_player_write_view(const struct gs_view *view, struct gs_buffer *out);
 /* Removes the members that players may not see from the body of a successful response, and from each of its `items`. A
- * whole view is neither parsed nor copied. Returns 0 or GS_ENOMEM. */
-int gs_player_redact_response(struct gs_response *response);
+ * whole view is neither parsed nor copied. */
+void gs_player_redact_response(struct gs_response *response);
 
 #endif

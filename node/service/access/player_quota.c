@@ -32,10 +32,8 @@ struct gs_player_quotas {
 
 struct gs_player_quotas *gs_player_quotas_new(void) {
     struct gs_player_quotas *quotas = calloc(1, sizeof *quotas);
-    if (quotas != NULL) {
-        pthread_mutex_init(&quotas->lock, NULL);
-        randombytes_buf(quotas->players.secret, sizeof quotas->players.secret);
-    }
+    pthread_mutex_init(&quotas->lock, NULL);
+    randombytes_buf(quotas->players.secret, sizeof quotas->players.secret);
     return quotas;
 }
 
@@ -51,19 +49,13 @@ void gs_player_quotas_free(struct gs_player_quotas *quotas) {
 
 static struct player *add_player(struct gs_player_quotas *quotas, struct gs_slice subject) {
     struct player *player = gs_memory_zalloc(gs_recycler_memory(&quotas->recycler), sizeof *player + subject.length);
-    if (player == NULL) {
-        return NULL;
-    }
     memcpy(player->subject, subject.bytes, subject.length);
     player->entry.key = gs_slice_make(player->subject, subject.length);
     player->quotas = quotas;
     for (int i = 0; i < GS_PLAYER_RESOURCES; i++) {
         player->claims[i].player = player;
     }
-    if (gs_table_insert(&quotas->players, &player->entry) != 0) {
-        gs_memory_free(&quotas->recycler.memory, player, sizeof *player + subject.length);
-        return NULL;
-    }
+    gs_table_insert(&quotas->players, &player->entry);
     return player;
 }
 
@@ -93,9 +85,7 @@ int gs_player_claim(struct gs_player_quotas *quotas, struct gs_slice subject, en
     struct player *player = (struct player *)gs_table_find(&quotas->players, subject);
     int error = check_limits(quotas, player, resource, limit, problem);
     player = error == 0 && player == NULL ? add_player(quotas, subject) : player;
-    if (error == 0 && player == NULL) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a player");
-    } else if (error == 0) {
+    if (error == 0) {
         quotas->totals[resource]++;
         player->claims[resource].count++;
         *ret_claim = &player->claims[resource];

@@ -25,8 +25,7 @@ static inline uint32_t gs_players_share(uint32_t limit) {
 
 struct gs_player_quotas;
 
-/* Returns NULL when out of memory. gs_player_quotas_free accepts NULL, and requires that every gs_player_claim was
- * released. */
+/* gs_player_quotas_free accepts NULL, and requires that every gs_player_claim was released. */
 struct gs_player_quotas *gs_player_quotas_new(void);
 void gs_player_quotas_free(struct gs_player_quotas *quotas);
 
@@ -34,8 +33,7 @@ void gs_player_quotas_free(struct gs_player_quotas *quotas);
 struct gs_player_claim;
 
 /* Counts one WebSocket or request against the quota of the player `subject`. `limit` is the node's total limit for that
- * resource. Returns 0, GS_ERATE above the player's own limit, GS_EOVERLOADED above the share of all players, or
- * GS_ENOMEM. */
+ * resource. Returns 0, GS_ERATE above the player's own limit, or GS_EOVERLOADED above the share of all players. */
 int gs_player_claim(struct gs_player_quotas *quotas, struct gs_slice subject, enum gs_player_resource resource,
                     uint32_t limit, struct gs_player_claim **ret_claim, struct gs_problem *problem);
 /* From now on the request counts only toward its player's own limit, and not toward the share of all players. Replaces

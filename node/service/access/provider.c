@@ -57,9 +57,6 @@ static int accept_keys(void *context, struct gs_slice text, bool install, struct
 int gs_provider_new(const struct gs_provider_config *config, struct gs_keyring *keyring, struct gs_lease *lease,
                     struct gs_provider **ret_provider, struct gs_problem *problem) {
     struct gs_provider *provider = calloc(1, sizeof *provider);
-    if (provider == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
     const struct gs_key_fetcher_config fetcher = {
         .source = {.url = config->url,
                    .ca_file = config->ca_file,

@@ -28,11 +28,6 @@ struct gs_rate_limit {
 struct gs_rate_limit *gs_rate_limit_new(uint32_t rate, const uint8_t secret[16]) {
     struct gs_rate_limit *limit = calloc(1, sizeof *limit);
     struct row *rows = calloc(ROWS, sizeof *rows);
-    if (limit == NULL || rows == NULL) {
-        free(limit);
-        free(rows);
-        return NULL;
-    }
     for (size_t i = 0; i < ROWS; i++) {
         pthread_mutex_init(&rows[i].lock, NULL);
     }

@@ -23,7 +23,7 @@ struct gs_rate_answer {
     uint32_t retry_s;   /* not allowed: until one is, rounded up; at least 1 */
 };
 
-/* `rate` requests a second, and as many at once; 1 to GS_RATE_MAX. NULL when out of memory. */
+/* `rate` requests a second, and as many at once; 1 to GS_RATE_MAX. */
 struct gs_rate_limit *gs_rate_limit_new(uint32_t rate, const uint8_t secret[16]);
 void gs_rate_limit_free(struct gs_rate_limit *limit); /* NULL is allowed */
 

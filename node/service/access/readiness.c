@@ -41,7 +41,12 @@ static int await_catch_up(struct gs_request *request, struct gs_response *respon
 }
 
 int gs_readiness_admit(struct gs_request *request, gs_step_fn next) {
-    if (!request->route->needs_current_state || gs_gateway_catching_up_since(request->service->gateway) == 0) {
+    return request->route->needs_current_state ? gs_readiness_await(request, next)
+                                               : next(request, &request->response, &request->fault);
+}
+
+int gs_readiness_await(struct gs_request *request, gs_step_fn next) {
+    if (gs_gateway_catching_up_since(request->service->gateway) == 0) {
         return next(request, &request->response, &request->fault);
     }
     gs_step_push(request, next);

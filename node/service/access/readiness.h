@@ -14,6 +14,8 @@ enum { GS_READINESS_HOLD_MS = 2000 };
 /* Continues the request with `next` if the node can serve it. While the node catches up with its peers, a request that
  * needs current state may wait briefly or fail with GS_EBUSY. The request's route must be known. */
 int gs_readiness_admit(struct gs_request *request, gs_step_fn next);
+/* The same for a request that needs current state although its route does not. */
+int gs_readiness_await(struct gs_request *request, gs_step_fn next);
 
 /* Returns GS_EBUSY if the node is still catching up with its peers, and otherwise 0. It does not wait. */
 int gs_readiness_check(const struct gs_request *request, struct gs_fault *fault);

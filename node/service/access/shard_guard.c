@@ -52,16 +52,13 @@ int gs_shard_tally_check(const struct gs_shard_tally *tally, const char *field, 
                           (const char *)ids[0].bytes, tally->shards[0], tally->own.index, tally->own.count);
 }
 
-static int add_from_body(void *context, struct gs_slice type, struct gs_slice id) {
+static void add_from_body(void *context, struct gs_slice type, struct gs_slice id) {
     gs_shard_tally_add(context, type, id);
-    return 0;
 }
 
 static int check_body(struct gs_request *request, enum gs_body_kind kind, struct gs_shard_tally *tally,
                       struct gs_fault *fault) {
-    if (gs_body_names_visit(request, kind, add_from_body, tally) != 0) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    gs_body_names_visit(request, kind, add_from_body, tally);
     if (gs_shard_tally_check(tally, NULL, fault) == 0) {
         return 0;
     }
@@ -138,10 +135,9 @@ static bool may_predate_split(const struct gs_request *request) {
            gs_gateway_is_successor(request->service->gateway);
 }
 
-static int defer_rejection(struct gs_request *request, struct gs_fault *fault) {
+static void defer_rejection(struct gs_request *request, struct gs_fault *fault) {
     request->cross_shard = gs_arena_copy(&request->arena, fault, sizeof *fault);
     *fault = (struct gs_fault){0};
-    return request->cross_shard == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
 }
 
 int gs_shard_guard(struct gs_request *request, struct gs_fault *fault) {
@@ -153,7 +149,8 @@ int gs_shard_guard(struct gs_request *request, struct gs_fault *fault) {
     }
     int error = check_aggregates(request, fault);
     if (error == GS_ECROSSSHARD && may_predate_split(request)) {
-        error = defer_rejection(request, fault);
+        defer_rejection(request, fault);
+        error = 0;
     }
     error = error != 0 ? error : check_names(request, fault);
     if (error == 0 && request->principal != NULL && gs_shard_has_foreign_token(request)) {

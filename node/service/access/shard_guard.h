@@ -28,8 +28,8 @@ void gs_shard_tally_add_prefix(struct gs_shard_tally *tally, struct gs_slice typ
 int gs_shard_tally_check(const struct gs_shard_tally *tally, const char *field, struct gs_fault *fault);
 
 /* Checks that a routed request belongs to this node's shard: first its aggregates, then the shard that it names, then
- * its causal token. Returns 0, GS_EWRONGSHARD, GS_ECROSSSHARD, GS_EINVAL, GS_EREQUEST or GS_ENOMEM. A node without
- * shards ignores the header `Shard`, and accepts only 0 for the parameter `shard`.
+ * its causal token. Returns 0, GS_EWRONGSHARD, GS_ECROSSSHARD, GS_EINVAL or GS_EREQUEST. A node without shards ignores
+ * the header `Shard`, and accepts only 0 for the parameter `shard`.
  *
  * Events that span shards may have been applied before a split. If they have an idempotency key, a successor therefore
  * admits them and sets request->cross_shard, with which gs_await_write returns only earlier results. */

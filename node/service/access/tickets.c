@@ -33,10 +33,8 @@ struct gs_tickets {
 
 struct gs_tickets *gs_tickets_new(void) {
     struct gs_tickets *tickets = calloc(1, sizeof *tickets);
-    if (tickets != NULL) {
-        pthread_mutex_init(&tickets->lock, NULL);
-        randombytes_buf(tickets->secret, sizeof tickets->secret);
-    }
+    pthread_mutex_init(&tickets->lock, NULL);
+    randombytes_buf(tickets->secret, sizeof tickets->secret);
     return tickets;
 }
 
@@ -116,9 +114,6 @@ int gs_tickets_write(struct gs_tickets *tickets, struct gs_slice token, struct g
     uint32_t index = 0;
     randombytes_buf(ticket.name, sizeof ticket.name);
     gs_buffer_append(&ticket.token, token.bytes, token.length);
-    if (ticket.token.failed != 0) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a ticket");
-    }
     pthread_mutex_lock(&tickets->lock);
     const struct census census = take_census(tickets, holder, now_ms);
     int error = choose_slot(&census, is_player, &index, problem);

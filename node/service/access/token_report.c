@@ -22,9 +22,6 @@ int gs_token_report(const struct gs_request *request, struct gs_slice token, int
     if (error == 0) {
         return 0;
     }
-    if (error == GS_ENOMEM) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     if (token.length > 0) {
         count_and_log(request, outcome->flaw);
     }

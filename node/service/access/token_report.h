@@ -19,8 +19,7 @@ struct gs_token_reports {
 };
 
 /* Reports the verification of `token` in the metrics and the process log. `error` and `outcome` are the results of
- * gs_keyring_authenticate. Returns 0 if `error` is 0, and otherwise fills in `fault` and returns GS_ETOKEN or
- * GS_ENOMEM. */
+ * gs_keyring_authenticate. Returns 0 if `error` is 0, and otherwise fills in `fault` and returns GS_ETOKEN. */
 int gs_token_report(const struct gs_request *request, struct gs_slice token, int error,
                     const struct gs_jwt_outcome *outcome, struct gs_fault *fault);
 

@@ -86,7 +86,11 @@
       reads or changes. A problem that a player receives has no details except its `code` and `reason`.
 
       A retry with the `Idempotency-Key` of a call that wrote returns that call's result, even if the action has changed
-      or was deleted. Retry only in the same region. A call that wrote nothing does not record its key.
+      or was deleted. Retry only in the same region. A call that wrote nothing does not record its key. The exceptions
+      are the rejection of an attempt with `Prefer: retry`, and a rejection by the heir of the region that the call
+      names. A region that accepts no writes, such as a drained one, also rejects dry runs and calls that would only
+      read. In a fenced region, a call that rejects or fails after reading a type with homes gets 503 `draining`
+      instead, so that the client tries another region.
     parameters:
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/ReplayOnly"}
@@ -111,7 +115,8 @@
         in: query
         description: >-
           The name of a migration's run. A successful call records it in the aggregate, unless its result has
-          `"again":true`. Later calls of this action with that name are `skipped`.
+          `"again":true`. Later calls of this action with that name are `skipped`. A rollback of the event removes the
+          record.
         schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,64}$"}
       - name: skipRules
         in: query

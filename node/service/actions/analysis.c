@@ -51,7 +51,7 @@ static struct gs_slice copy_of(struct gs_arena *arena, struct gs_slice bytes) {
 
 static void add(struct gs_request *request, struct gs_analyzed item) {
     struct job *job = request->state;
-    (void)gs_arena_grow(&request->arena, &job->analysis.items, job->analysis.count, &job->capacity, 16, sizeof item);
+    gs_arena_grow(&request->arena, &job->analysis.items, job->analysis.count, &job->capacity, 16, sizeof item);
     job->analysis.items[job->analysis.count++] = item;
 }
 
@@ -142,7 +142,7 @@ static int take_part(struct gs_request *request, struct gs_response *, struct gs
     const struct gs_command *command = gs_step_result(request);
     struct part *part = gs_arena_alloc(&request->arena, sizeof *part);
     *part = (struct part){.entry.key = copy_of(&request->arena, job->missing), .bytes = command->result.backend.value};
-    (void)gs_table_insert(&job->parts, &part->entry);
+    gs_table_insert(&job->parts, &part->entry);
     return gs_step_then(request, gather);
 }
 

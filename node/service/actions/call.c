@@ -79,7 +79,7 @@ static void write_dry_run(const struct gs_action_call *call, struct gs_buffer *o
     gs_json_end_object(out);
 }
 
-/* The command is freed before the problem is written. Without memory, the text is omitted. */
+/* The command is freed before the problem is written. */
 static struct gs_slice copy_text(struct gs_request *request, struct gs_slice text) {
     const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
     return gs_slice_make(copy, copy != NULL ? text.length : 0);
@@ -190,9 +190,8 @@ static int read_key(const struct gs_request *request, struct gs_action_call *cal
     gs_write_str(&value, call->write.event_type.bytes, call->write.event_type.length);
     gs_write_str(&value, call->player.bytes, call->player.length);
     gs_buffer_append(&value, call->args.bytes, call->args.length);
-    const int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM)
-                                        : gs_request_idempotency(request, 0, gs_slice_make(value.bytes, value.length),
-                                                                 &call->write.idempotency, fault);
+    const int error =
+        gs_request_idempotency(request, 0, gs_slice_make(value.bytes, value.length), &call->write.idempotency, fault);
     gs_buffer_close(&value);
     return error;
 }
@@ -233,9 +232,6 @@ static int read_migration(const struct gs_request *request, struct gs_command *c
         return gs_problem_set(&fault->problem, GS_EINVAL, "each", "a migration needs each, run and the argument id");
     }
     char *name = gs_arena_alloc(&command->arena, GS_NAME_BYTES_MAX);
-    if (name == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     (void)snprintf(name, GS_NAME_BYTES_MAX, "gs.run/%.*s/%.*s", (int)action.length, (const char *)action.bytes,
                    (int)run.length, (const char *)run.bytes);
     call->migration.type = type;
@@ -262,11 +258,8 @@ static int read_exemption(const struct gs_request *request, struct gs_action_cal
 
 static int call_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
-    struct gs_action_call *call = command != NULL ? gs_command_add_call(command) : NULL;
+    struct gs_action_call *call = gs_command_add_call(command);
     (void)response;
-    if (call == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     call->write.event_type = request->target.segments[1];
     call->request_id = request->id;
     int error = read_caller(request, call, fault);

@@ -37,16 +37,13 @@ static int await_stored(struct gs_request *request, struct gs_slice sent, gs_ste
     }
     struct definitions *definitions = gs_step_state(request, sizeof *definitions, NULL);
     struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
-    if (definitions == NULL || command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     definitions->sent = sent;
     command->request.backend = (struct gs_backend_request){.query = GS_BACKEND_ACTION, .name = name};
     gs_step_push(request, next);
     return gs_await_command(request, command, take_stored);
 }
 
-static int await_store(struct gs_request *request, struct gs_slice document, struct gs_fault *fault) {
+static int await_store(struct gs_request *request, struct gs_slice document) {
     struct gs_buffer value = {0};
     gs_write_array(&value, 1);
     gs_buffer_append(&value, document.bytes, document.length);
@@ -55,7 +52,7 @@ static int await_store(struct gs_request *request, struct gs_slice document, str
                                                .event_type = GS_ACTION_TYPE,
                                                .member = GS_ACTION_MEMBER,
                                                .value = gs_slice_make(value.bytes, value.length)};
-    const int result = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    const int result = gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return result;
 }
@@ -74,15 +71,16 @@ int gs_handle_get_action(struct gs_request *request, struct gs_response *respons
 }
 
 static int remove_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     const struct gs_slice name = request->target.segments[1];
     struct gs_buffer names = {0};
     gs_write_array(&names, 1);
     gs_write_str(&names, name.bytes, name.length);
-    const void *copy = names.failed == 0 ? gs_arena_copy(&request->arena, names.bytes, names.length) : NULL;
+    const void *copy = gs_arena_copy(&request->arena, names.bytes, names.length);
     const struct gs_backend_request plan = {.removed_actions = gs_slice_make(copy, names.length)};
     gs_buffer_close(&names);
     response->status = 204;
-    return copy != NULL ? gs_await_plan(request, &plan) : gs_fault_set(fault, GS_ENOMEM);
+    return gs_await_plan(request, &plan);
 }
 
 int gs_handle_delete_action(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -109,7 +107,7 @@ static int replace(struct gs_request *request, struct gs_response *response, str
     gs_json_bool(&response->body, "changed", changes);
     gs_json_bool(&response->body, "dryRun", is_dry_run);
     gs_json_end_object(&response->body);
-    return changes && !is_dry_run ? await_store(request, definitions->sent, fault) : 0;
+    return changes && !is_dry_run ? await_store(request, definitions->sent) : 0;
 }
 
 static int complete(struct gs_request *request, struct gs_slice *document, struct gs_fault *fault) {

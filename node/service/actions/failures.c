@@ -41,10 +41,8 @@ struct gs_failures {
 
 struct gs_failures *gs_failures_new(void) {
     struct gs_failures *failures = calloc(1, sizeof *failures);
-    if (failures != NULL) {
-        pthread_mutex_init(&failures->lock, NULL);
-        TAILQ_INIT(&failures->list);
-    }
+    pthread_mutex_init(&failures->lock, NULL);
+    TAILQ_INIT(&failures->list);
     return failures;
 }
 
@@ -110,15 +108,12 @@ static bool displace(struct gs_failures *failures, const struct failure *newest)
     return count > 0;
 }
 
-/* Returns true for the action's first record of its kind. Without memory, nothing is recorded. */
+/* Returns true for the action's first record of its kind. */
 static bool add(struct gs_failures *failures, const struct gs_action_call *call, const struct gs_buffer *json,
                 struct gs_slice warning) {
     const struct gs_slice action = gs_call_action(call);
     const size_t size = action.length + json->length;
-    struct failure *failure = json->failed == 0 ? malloc(sizeof *failure + size + warning.length) : NULL;
-    if (failure == NULL) {
-        return false;
-    }
+    struct failure *failure = malloc(sizeof *failure + size + warning.length);
     failure->actor = gs_actor_id(call->write.actor);
     failure->action = gs_slice_make(memcpy(failure->bytes, action.bytes, action.length), action.length);
     failure->json = gs_slice_make(memcpy(failure->bytes + action.length, json->bytes, json->length), json->length);
@@ -233,8 +228,7 @@ static void observe_call(void *context, const struct gs_action_call *call, int e
     if (call->args.length <= ARGS_MAX) {
         gs_json_value(&args, NULL, call->args.length > 0 ? call->args : gs_slice_make("\x80", 1));
     }
-    const struct gs_slice shown =
-        gs_slice_make(args.bytes, args.failed == 0 && args.length <= ARGS_MAX ? args.length : 0);
+    const struct gs_slice shown = gs_slice_make(args.bytes, args.length <= ARGS_MAX ? args.length : 0);
     write_failure(call, error, detail, violated, shown, &json);
     (void)add(service->failures, call, &json, gs_slice_make("", 0));
     if (gs_service_is_development(service)) {

@@ -10,7 +10,7 @@
 struct gs_failures;
 struct gs_service;
 
-/* Returns NULL when out of memory. gs_failures_free accepts NULL. */
+/* gs_failures_free accepts NULL. */
 struct gs_failures *gs_failures_new(void);
 void gs_failures_free(struct gs_failures *failures);
 

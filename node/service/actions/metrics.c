@@ -19,9 +19,7 @@ void gs_actions_write_metrics(struct gs_request *request, struct gs_buffer *out)
     };
     struct gs_action_summary *items = NULL;
     uint32_t count = 0;
-    if (gs_action_list_copy(gs_gateway_actions(request->service->gateway), &request->arena, &items, &count) != 0) {
-        out->failed = GS_ENOMEM;
-    }
+    gs_action_list_copy(gs_gateway_actions(request->service->gateway), &request->arena, &items, &count);
     for (size_t metric = 0; metric < sizeof metrics / sizeof metrics[0]; metric++) {
         gs_metric_write_head(out, metrics[metric].name, metrics[metric].type, metrics[metric].help);
         for (uint32_t i = 0; i < count; i++) {

@@ -4,7 +4,7 @@
 
 #include "node/service/request/request.h"
 
-/* Appends the metrics of all stored actions. The buffer fails when out of memory. */
+/* Appends the metrics of all stored actions. */
 void gs_actions_write_metrics(struct gs_request *request, struct gs_buffer *out);
 
 #endif

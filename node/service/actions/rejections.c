@@ -47,11 +47,9 @@ struct gs_rejections {
 
 struct gs_rejections *gs_rejections_new(void) {
     struct gs_rejections *rejections = calloc(1, sizeof *rejections);
-    if (rejections != NULL) {
-        pthread_mutex_init(&rejections->lock, NULL);
-        randombytes_buf(rejections->players.secret, sizeof rejections->players.secret);
-        TAILQ_INIT(&rejections->all);
-    }
+    pthread_mutex_init(&rejections->lock, NULL);
+    randombytes_buf(rejections->players.secret, sizeof rejections->players.secret);
+    TAILQ_INIT(&rejections->all);
     return rejections;
 }
 
@@ -120,7 +118,6 @@ static struct gs_slice shorten(struct gs_slice text) {
     return gs_slice_make(text.bytes, length);
 }
 
-/* Returns NULL when out of memory. */
 static struct rejection *make_rejection(const struct gs_request *request) {
     const struct gs_fault *fault = &request->fault;
     const struct gs_slice texts[TEXTS] = {
@@ -134,9 +131,6 @@ static struct rejection *make_rejection(const struct gs_request *request) {
         length += texts[i].length;
     }
     struct rejection *rejection = malloc(sizeof *rejection + length);
-    if (rejection == NULL) {
-        return NULL;
-    }
     const uint64_t now_ms = gs_wall_ms();
     *rejection = (struct rejection){.first_ms = now_ms, .last_ms = now_ms, .count = 1, .code = fault->problem.code};
     for (size_t i = 0, end = 0; i < TEXTS; i++) {
@@ -149,18 +143,15 @@ static struct rejection *make_rejection(const struct gs_request *request) {
     return rejection;
 }
 
-/* Returns NULL when out of memory. */
 static struct player *find_or_add_player(struct gs_rejections *rejections, struct gs_slice id) {
     struct player *player = (struct player *)gs_table_find(&rejections->players, id);
-    if (player != NULL || (player = calloc(1, sizeof *player)) == NULL) {
+    if (player != NULL) {
         return player;
     }
+    player = calloc(1, sizeof *player);
     TAILQ_INIT(&player->list);
     player->entry.key = gs_slice_make(memcpy(player->id, id.bytes, sizeof player->id), sizeof player->id);
-    if (gs_table_insert(&rejections->players, &player->entry) != 0) {
-        free(player);
-        return NULL;
-    }
+    gs_table_insert(&rejections->players, &player->entry);
     rejections->bytes += sizeof *player;
     return player;
 }

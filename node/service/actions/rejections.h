@@ -11,7 +11,7 @@
 struct gs_rejections;
 struct gs_request;
 
-/* Returns NULL when out of memory. gs_rejections_free accepts NULL. */
+/* gs_rejections_free accepts NULL. */
 struct gs_rejections *gs_rejections_new(void);
 void gs_rejections_free(struct gs_rejections *rejections);
 

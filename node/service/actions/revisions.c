@@ -7,6 +7,7 @@
 #include "node/service/context.h"
 #include "node/service/handlers.h"
 #include "node/service/rules/schema.h"
+#include "node/service/state/writing.h"
 
 #include <globalstate/json_document.h>
 #include <globalstate/whole.h>
@@ -18,14 +19,19 @@ enum { BODY_DEPTH_MAX = 2, ATTEMPTS_MAX = 16 /* while other requests change the 
 
 static int await_query(struct gs_request *request, enum gs_backend_query query, struct gs_slice name, gs_step_fn next) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
-    if (command != NULL) {
-        command->request.backend = (struct gs_backend_request){.query = query, .name = name};
-    }
+    command->request.backend = (struct gs_backend_request){.query = query, .name = name};
     return gs_await_success(request, command, next);
 }
 
 static struct gs_slice last_value(const struct gs_request *request) {
     return gs_step_result(request)->result.backend.value;
+}
+
+/* The last result must be the history. */
+static uint64_t digest_definitions(const struct gs_request *request) {
+    struct gs_buffer fact = {};
+    gs_json_slice(&fact, nullptr, gs_item_text(gs_items_find(last_value(request), gs_characters_of("hash"))));
+    return gs_preview_hash(&fact);
 }
 
 struct member {
@@ -78,6 +84,7 @@ static int show_history(struct gs_request *request, struct gs_response *response
     struct gs_buffer *out = &response->body;
     (void)fault;
     response->status = 200;
+    gs_preview_tag(request, digest_definitions(request));
     gs_json_object(out, NULL);
     gs_json_bool(out, "supported", true); /* without it, the command of release 0.8 deploys file by file */
     gs_json_array(out, "items");
@@ -101,17 +108,15 @@ int gs_handle_list_revisions(struct gs_request *request, struct gs_response *res
 }
 
 static int show_part(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     struct gs_buffer value = {0};
     gs_write_bin(&value, last_value(request).bytes, last_value(request).length);
-    const int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
-    if (error == 0) {
-        response->status = 200;
-        gs_json_object(&response->body, NULL);
-        gs_json_value(&response->body, "bytes", gs_contents_of(&value));
-        gs_json_end_object(&response->body);
-    }
+    response->status = 200;
+    gs_json_object(&response->body, NULL);
+    gs_json_value(&response->body, "bytes", gs_contents_of(&value));
+    gs_json_end_object(&response->body);
     gs_buffer_close(&value);
-    return error;
+    return 0;
 }
 
 int gs_handle_get_revision_part(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -127,11 +132,11 @@ int gs_handle_store_revision_part(struct gs_request *request, struct gs_response
     struct gs_slice body = {0};
     const int error = parse_body(request, &(struct member){"bytes", GS_KIND_STR}, 1, &body, fault);
     const struct gs_slice text = gs_map_text(body, "bytes");
-    uint8_t *bytes = error == 0 ? gs_arena_alloc(&request->arena, text.length + 1) : NULL;
-    size_t length = 0;
-    if (bytes == NULL) {
-        return error != 0 ? error : gs_fault_set(fault, GS_ENOMEM);
+    if (error != 0) {
+        return error;
     }
+    uint8_t *bytes = gs_arena_alloc(&request->arena, text.length + 1);
+    size_t length = 0;
     if (sodium_base642bin(bytes, text.length, (const char *)text.bytes, text.length, NULL, &length, NULL,
                           sodium_base64_VARIANT_ORIGINAL) != 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/bytes", "must be Base64");
@@ -152,7 +157,7 @@ int gs_handle_store_revision_part(struct gs_request *request, struct gs_response
                                                .event_type = "gs.revision.part",
                                                .member = GS_PART_MEMBER,
                                                .value = gs_contents_of(&value)};
-    const int result = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    const int result = gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return result;
 }
@@ -185,11 +190,17 @@ static int plan_schema(struct gs_request *request, struct gs_response *response,
     return gs_await_schema_plan(request, schema, deployment->force, plan_next, fault);
 }
 
+/* The write requires the versions that the schemas had before this check. */
+static int write_if_current(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
+    const int error = gs_preview_check(request, digest_definitions(request), fault);
+    return error != 0 ? error : gs_await_plan(request, &((const struct deployment *)request->state)->plan);
+}
+
 static int plan_next(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct deployment *deployment = request->state;
     (void)response, (void)fault;
     if (deployment->next == deployment->plan.schema_count) {
-        return gs_await_plan(request, &deployment->plan);
+        return await_query(request, GS_BACKEND_HISTORY, (struct gs_slice){}, write_if_current);
     }
     const struct gs_slice part = deployment->parts[deployment->next];
     return part.length > 0 ? await_query(request, GS_BACKEND_PART, part, plan_schema)
@@ -227,9 +238,6 @@ static int list_schemas(struct gs_request *request, struct gs_response *response
     const size_t most = (size_t)lists[0].left + lists[1].left + lists[2].left + 1;
     deployment->schemas = gs_arena_alloc(&request->arena, most * sizeof *deployment->schemas);
     deployment->parts = gs_arena_alloc(&request->arena, most * sizeof *deployment->parts);
-    if (deployment->schemas == NULL || deployment->parts == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     for (struct gs_items *each = lists; each < lists + sizeof lists / sizeof lists[0]; each++) {
         while (gs_items_next(each)) {
             const struct gs_slice text = gs_item_text(each->value);
@@ -264,11 +272,11 @@ int gs_handle_deploy_revision(struct gs_request *request, struct gs_response *re
     };
     struct gs_slice body = {0};
     const int error = parse_body(request, members, sizeof members / sizeof members[0], &body, fault);
-    struct deployment *deployment = error == 0 ? gs_step_state(request, sizeof *deployment, NULL) : NULL;
     (void)response;
-    if (deployment == NULL) {
-        return error != 0 ? error : gs_fault_set(fault, GS_ENOMEM);
+    if (error != 0) {
+        return error;
     }
+    struct deployment *deployment = gs_step_state(request, sizeof *deployment, NULL);
     *deployment = (struct deployment){.plan = {.name = gs_map_text(body, "manifest"),
                                                .returns_to = gs_map_text(body, "returnsTo"),
                                                .is_exclusive = gs_slice_is(gs_map_get(body, "exclusive"), "\xc3"),

@@ -9,7 +9,8 @@
     summary: List deployments of revisions
     responses:
       "200":
-        description: The history, oldest first, and the tables in force.
+        description: The history, oldest first, and the tables in force. The tag covers all schemas, actions and tables.
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Revisions"}}}
   post:
     operationId: deployRevision
@@ -23,6 +24,8 @@
       Puts the definitions of a manifest in force atomically. `globalstate schema apply` and `schema rollback` send this
       request after they have validated each action with a dry run and stored the parts. Except in a rollback, the
       node rejects a manifest whose own code has an error, as `PUT /actions/{name}` does.
+    parameters:
+      - {$ref: "#/components/parameters/IfMatchPreview"}
     requestBody:
       required: true
       content:
@@ -32,7 +35,7 @@
     responses:
       "204":
         description: The revision is in force in this region, and in each other region when its event arrives there.
-    x-problems: [not_found, too_large, rename_conflict, home_unreachable, not_linked, not_yet_stored, region_retired, draining, store_outcome_unknown]
+    x-problems: [not_found, too_large, precondition_failed, rename_conflict, home_unreachable, not_linked, not_yet_stored, region_retired, draining, store_outcome_unknown]
 /revisions/parts:
   post:
     operationId: storeRevisionPart

@@ -24,9 +24,6 @@ int gs_handle_list_timers(struct gs_request *request, struct gs_response *respon
         return gs_problem_set(&fault->problem, GS_EINVAL, "id", "requires the parameter \"type\"");
     }
     struct gs_command *command = gs_step_command(request, GS_COMMAND_TIMERS);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.timers = page;
     return gs_await_json(request, command);
 }
@@ -56,7 +53,6 @@ static int export_page(struct gs_request *request, struct gs_response *response,
     if (continues) {
         exporting->page.after =
             gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
-        error = exporting->page.after.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     } else if (exporting->is_open) {
         gs_json_end_array(&response->body);
     }
@@ -68,27 +64,21 @@ static int ask_page(struct gs_request *request, struct gs_response *response, st
     const struct exporting *exporting = request->state;
     struct gs_command *command = gs_command_new(GS_COMMAND_TIMERS);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    (void)fault;
     command->request.timers = exporting->page;
     return gs_await_command(request, command, export_page);
 }
 
-int gs_await_timer_export(struct gs_request *request, struct gs_timers_request filter, gs_step_fn next,
-                          struct gs_fault *fault) {
+int gs_await_timer_export(struct gs_request *request, struct gs_timers_request filter, gs_step_fn next) {
     gs_step_push(request, next);
     struct exporting *exporting = gs_step_state(request, sizeof *exporting, NULL);
-    if (exporting == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     exporting->page = filter;
     exporting->page.limit = EXPORT_PAGE;
     return gs_step_then(request, ask_page);
 }
 
 struct removal {
-    struct gs_op op;
+    struct gs_op ops[2]; /* a condition and the removal */
     struct gs_write_change change;
     struct gs_write write;
 };
@@ -98,6 +88,10 @@ static int finish_removal(struct gs_request *request, struct gs_response *respon
     if (result->unchanged || result->error == GS_EPRECONDITION || result->error == GS_EVOLATILE ||
         result->error == GS_EERASED) {
         return gs_problem_set(&fault->problem, GS_ENOTFOUND, "", "the aggregate has no timer with this key");
+    }
+    if (result->error == GS_EGUARD) {
+        return gs_problem_set(&fault->problem, GS_EPRECONDITION, "at",
+                              "the timer has fired, or was removed or set again");
     }
     response->status = 204;
     return gs_write_result_fault(request, result, fault);
@@ -118,11 +112,21 @@ int gs_handle_delete_timer(struct gs_request *request, struct gs_response *respo
     }
     struct removal *removal = gs_step_state(request, sizeof *removal, NULL);
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
-    if (removal == NULL || command == NULL || gs_timer_make_unset(key, &command->arena, &removal->op) != 0) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    gs_timer_make_unset(key, &command->arena, &removal->ops[1]);
     removal->change = change;
-    removal->change.ops = &removal->op;
+    removal->change.ops = &removal->ops[1];
+    if (gs_query_text(request, "at").length > 0) { /* a timer is an array that begins with its time */
+        struct gs_buffer condition = {};
+        gs_write_map(&condition, 1);
+        gs_write_str(&condition, "contains", strlen("contains"));
+        gs_write_uint(&condition, gs_query_uint(request, "at"));
+        const struct gs_slice value = {gs_arena_copy(&command->arena, condition.bytes, condition.length),
+                                       condition.length};
+        removal->ops[0] = (struct gs_op){.kind = GS_OP_REQUIRE, .path = removal->ops[1].path, .value = value};
+        removal->change.ops = removal->ops;
+        removal->change.op_count = 2;
+        gs_buffer_close(&condition);
+    }
     removal->write = (struct gs_write){.event_type = gs_text_slice(GS_TIMER_DELETED_EVENT_TYPE),
                                        .actor = request->principal->subject,
                                        .change_count = 1,

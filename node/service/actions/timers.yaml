@@ -34,12 +34,15 @@
     description: >-
       Removes the timer with an event of type `gs.timer.deleted`. Like any write to the aggregate, the request first
       makes this region the home, so a timer either fires or is removed.
-    parameters: [{$ref: "#/components/parameters/Wait"}, {$ref: "#/components/parameters/Home"}]
+    parameters:
+      - {name: at, in: query, description: "The timer's `at`. The request is rejected with status 412 unless the timer is still set to this time.", schema: {type: integer, format: int64, minimum: 0}}
+      - {$ref: "#/components/parameters/Wait"}
+      - {$ref: "#/components/parameters/Home"}
     responses:
       "204":
         description: The timer is removed and will not fire.
         headers: {Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [not_found, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [not_found, precondition_failed, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
 
 Timer:
   type: object

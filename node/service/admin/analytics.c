@@ -77,9 +77,6 @@ int gs_handle_get_state_analytics(struct gs_request *request, struct gs_response
         return gs_await_disk(request, respond_state);
     }
     struct gs_command *command = gs_step_command(request, GS_COMMAND_LIST);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.list.type = question.type;
     command->request.list.count_only = true;
     return gs_await_success(request, command, after_count);
@@ -144,19 +141,16 @@ static int after_conflicts(struct gs_request *request, struct gs_response *respo
 static int ask_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct ledger_scan *scan = request->state;
     (void)response;
+    (void)fault;
     gs_command_free(scan->command);
     scan->command = gs_command_new(GS_COMMAND_CONFLICTS);
     struct gs_command *command = scan->command;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.conflicts.before = scan->before;
     command->request.conflicts.limit = scan->before == 0 ? 1 : PAGE; /* usually there is no new conflict */
     return gs_await_success(request, command, after_conflicts);
 }
 
 int gs_handle_get_event_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    return gs_step_state(request, sizeof(struct ledger_scan), close_scan) == NULL
-               ? gs_fault_set(fault, GS_ENOMEM)
-               : ask_conflicts(request, response, fault);
+    gs_step_state(request, sizeof(struct ledger_scan), close_scan);
+    return ask_conflicts(request, response, fault);
 }

@@ -142,7 +142,7 @@ StateAnalytics:
           type: array
           description: >-
             The forecast for the next twelve steps. A step is 5 seconds, 5 minutes or 1 hour long, depending on the
-            window. Empty if there is not enough history for a forecast.
+            window. Empty until there are 24 earlier steps.
           items: {$ref: "#/components/schemas/ForecastStep"}
         error: &missed {type: number, nullable: true, description: "The error of past one-step-ahead forecasts, relative to the mean."}
     anomalies: &anomalies {type: array, description: "The detected anomalies, with the largest deviation first.", items: {$ref: "#/components/schemas/Anomaly"}}

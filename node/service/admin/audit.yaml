@@ -7,17 +7,19 @@
     x-aggregates: filtered
     summary: List audit log entries
     description: >-
-      Returns the audit log of this region, newest entry first. Each successful write and each successful administrative
-      request has its own entry, except writes to volatile types. Reads and rejected requests are combined into summary
+      Returns the audit log of this region, newest entry first. Each successful write, administrative change and export
+      has its own entry, except writes to volatile types. Reads, dry runs and rejected requests are combined into summary
       entries, one for each subject, action, outcome and minute. The audit log does not contain the events themselves;
       the event history has them, with their actors.
-      A request with `Audit-Reason` always has its own entry. If a crash or an overflow has lost the entry of a write,
+      A request with `Audit-Reason` always has its own entry, whose `time` is the `timestamp` of its first event, if any.
+      If a crash or an overflow has lost the entry of a write,
       the node derives one from the event, with the action `audit.derived (EVENT_TYPE)`, the address `unknown`, and the
-      event's id as `requestId`.
+      event's id as `requestId`. An entry `audit.lost` counts the other entries that overflowed. To investigate a leaked
+      token, request its `subject` in every region and shard.
 
       A token with aggregate patterns receives the entries whose `target` is an aggregate or a whole type that it covers,
-      and its own subject's entries whose `target` is absent or has one segment, such as `/events`. For such a token, a
-      request scans at most 10,000 entries, so a page can be empty although `next` is not null.
+      and its own subject's entries whose `target` is absent or has one segment, such as `/events`. For such a token, and
+      with `aggregate` or `hasReason`, a request scans at most 10,000 entries, so a page can be empty although `next` is not null.
     parameters:
       - {name: subject, in: query, description: "Returns only entries of this subject. An empty value does not filter. For `player:PLAYER_ID`, a page can be empty although `next` is not null.", schema: {type: string}}
       - name: target
@@ -27,6 +29,11 @@
           have no path. A prefix that begins with `/state/` also finds writes whose path does not name the aggregate,
           such as `POST /events`. Such a request is listed once for each matching aggregate that it wrote.
         schema: {type: string}
+      - name: aggregate
+        in: query
+        description: An aggregate as `TYPE/ID`. Unlike `target`, which it excludes, it matches no longer ids.
+        schema: {type: string, pattern: "^[A-Za-z0-9_.:-]{1,128}/[A-Za-z0-9_.:-]{1,128}$"}
+      - {name: hasReason, in: query, description: "Returns only entries with a `reason`.", schema: {type: boolean, default: false}}
       - {name: kind, in: query, schema: {type: string, enum: [write, admin, read, refusal]}}
       - {name: since, in: query, description: "Returns only entries from this time on (RFC 3339).", x-form: time, schema: {type: string}}
       - {name: until, in: query, description: "Returns only entries up to this time (RFC 3339).", x-form: time, schema: {type: string}}
@@ -93,7 +100,7 @@ AuditEntry:
       type: string
       description: >-
         The HTTP method and route. The text also includes the violated rules for `rule_violated`, the new region for an
-        ownership transfer, and the reason for a retirement.
+        ownership transfer, and the reason for a retirement. That of a dry run or a preview ends with `(dry run)`.
       example: "PUT /state/{}/{}"
     target: {type: string, description: "The request path, or the path of the written aggregate that matched the `target` parameter."}
     status: {type: integer}

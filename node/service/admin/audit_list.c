@@ -7,6 +7,7 @@
 #include <globalstate/json_document.h>
 
 #include <inttypes.h>
+#include <stdio.h>
 
 /* A filter has two names: the audit log's, and that of history and conflicts. Using both is an error. */
 static const char *either(const struct gs_request *request, const char *name, const char *other,
@@ -20,10 +21,21 @@ static const char *either(const struct gs_request *request, const char *name, co
 
 static int read_audit_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice kind = gs_query_text(request, "kind");
+    const struct gs_slice aggregate = gs_query_text(request, "aggregate");
+    const struct gs_slice target = gs_query_text(request, "target");
+    char path[GS_AUDIT_TEXT_MAX] = "";
+    if (aggregate.length > 0 && target.length > 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "aggregate", "cannot be combined with target");
+    }
+    if (aggregate.length > 0) {
+        (void)snprintf(path, sizeof path, GS_AUDIT_AGGREGATES "%.*s", (int)aggregate.length,
+                       (const char *)aggregate.bytes);
+    }
     const struct gs_audit_query query = {
         .kind = kind.bytes != NULL ? gs_audit_kind_parse(kind) : -1,
         .subject = gs_query_text(request, either(request, "subject", "actor", &fault->problem)),
-        .target = gs_query_text(request, "target"),
+        .target = aggregate.length > 0 ? gs_slice_make(path, strcspn(path, ":")) : target,
+        .path = gs_slice_make(path, strlen(path)),
         .since_ms = gs_query_time(request, either(request, "since", "from", &fault->problem), 0),
         .until_ms = gs_query_time(request, either(request, "until", "to", &fault->problem), UINT64_MAX),
         .before = gs_query_uint(request, "cursor"),
@@ -39,7 +51,8 @@ static int read_audit_log(struct gs_request *request, struct gs_response *respon
     }
     gs_json_object(out, NULL);
     gs_json_name(out, "entries");
-    int error = gs_audit_query_covered(request->service, request->principal, &query, out, &next);
+    int error = gs_audit_query_covered(request->service, request->principal, &query,
+                                       gs_query_is(request, "hasReason", "true"), out, &next);
     if (error != 0) {
         return gs_fault_set(fault, error);
     }

@@ -6,6 +6,7 @@
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
+#include "node/service/state/writing.h"
 
 #include "gossip/actor.h"
 #include "node/base/clock.h"
@@ -65,7 +66,7 @@ static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, 
         return gs_problem_set(&fault->problem, GS_EINVAL, "/until", "must be a time like 2026-01-31T12:00:00Z");
     }
     if (ms <= now_ms) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/until", "must be in the future");
+        return gs_problem_set(&fault->problem, GS_EINVAL, "/until", "the end of the ban must be in the future");
     }
     *ret_ms = ms;
     return 0;
@@ -86,7 +87,7 @@ static int read_body(struct gs_request *request, bool bans, struct gs_arena *are
     return error != 0 ? error : read_until(values[UNTIL], ban->at_ms, &ban->until_ms, fault);
 }
 
-static int decide(struct gs_request *request, const struct gs_ban *ban, struct gs_fault *fault) {
+static int decide(struct gs_request *request, const struct gs_ban *ban) {
     char id[GS_BAN_ID_SIZE];
     struct gs_buffer value = {0};
     gs_ban_write(ban, &value);
@@ -95,9 +96,29 @@ static int decide(struct gs_request *request, const struct gs_ban *ban, struct g
                                                .event_type = ban->banned ? "gs.ban" : "gs.unban",
                                                .member = GS_BAN_MEMBER,
                                                .value = gs_slice_make(value.bytes, value.length)};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    int error = gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return error;
+}
+
+/* It omits the time and the author, so that all shards agree on it. */
+static uint64_t digest_of(const struct gs_ban *ban) {
+    struct gs_buffer fact = {};
+    gs_ban_write(&(struct gs_ban){.subject = ban->subject, .reason = ban->reason, .until_ms = ban->until_ms}, &fact);
+    return gs_preview_hash(&fact);
+}
+
+/* A conditional request replaces only the ban that its sender has seen, or an equal one. */
+static int check_replaced(struct gs_request *request, const struct gs_ban *ban, struct gs_fault *fault) {
+    struct gs_ban old;
+    if (gs_bans_find(gs_gateway_bans(request->service->gateway), ban->subject, gs_removal_clock_ms(), &request->arena,
+                     &old) != 0 ||
+        digest_of(&old) == digest_of(ban)) {
+        return 0;
+    }
+    return gs_request_if_none_match(request, "*")
+               ? gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-None-Match", "the subject is already banned")
+               : gs_preview_check(request, digest_of(&old), fault);
 }
 
 /* The banning subject must remain able to lift the ban, so that one mistake cannot lock out all administrators. */
@@ -105,6 +126,10 @@ static int check_bannable(const struct gs_request *request, const struct gs_ban 
     if (gs_slice_compare(ban->subject, ban->by) == 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
                               "is the subject of the requesting token: a subject cannot ban itself");
+    }
+    if (gs_slice_is(ban->subject, GS_PLAYER_PREFIX) || gs_slice_is(ban->subject, GS_ERASED_ACTOR)) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
+                              "names nobody: use a token's subject, player:SUB or player:PLAYER_ID");
     }
     struct gs_bans *bans = gs_gateway_bans(request->service->gateway);
     if (gs_bans_until(bans, ban->subject) <= ban->at_ms && gs_bans_are_full(bans, ban->at_ms)) {
@@ -119,11 +144,12 @@ int gs_handle_ban_subject(struct gs_request *request, struct gs_response *respon
     int error = gs_subject_read(request, &ban.subject, fault);
     error = error != 0 ? error : read_body(request, true, &request->arena, &ban, fault);
     error = error != 0 ? error : check_bannable(request, &ban, fault);
+    error = error != 0 ? error : check_replaced(request, &ban, fault);
     if (error == 0) {
         response->status = 200;
         write_ban(&ban, &response->body);
     }
-    return error != 0 ? error : decide(request, &ban, fault);
+    return error != 0 ? error : decide(request, &ban);
 }
 
 static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ban *ret_ban, struct gs_fault *fault) {
@@ -134,13 +160,8 @@ static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ba
     }
     struct gs_bans *bans = gs_gateway_bans(request->service->gateway);
     error = gs_bans_find(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
-    if (error == GS_ENOTFOUND && gs_actor_names_player_id(subject)) {
+    if (error == GS_ENOTFOUND && gs_actor_is_player(subject)) {
         error = gs_bans_find_by_player_id(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
-    } else if (error == GS_ENOTFOUND && gs_actor_is_player(subject)) {
-        char name[GS_ACTOR_NAME_BY_ID_LENGTH];
-        const struct gs_actor_id id = gs_actor_id_from_name(subject);
-        error =
-            gs_bans_find(bans, gs_actor_name_by_id(gs_actor_id_text(&id), name), gs_removal_clock_ms(), arena, ret_ban);
     }
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(&fault->problem, error, NULL, "the subject is not banned");
@@ -153,9 +174,15 @@ int gs_handle_unban_subject(struct gs_request *request, struct gs_response *resp
     struct gs_ban ban = {0};
     int error = read_body(request, false, &request->arena, &lifting, fault);
     error = error != 0 ? error : find(request, &request->arena, &ban, fault);
+    if (error == 0 && !gs_actor_is_player(ban.subject) && gs_actor_is_player(request->target.segments[1])) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
+                              "is blocked by a ban that also blocks a server with its subject; to lift it, unban %.*s",
+                              (int)ban.subject.length, (const char *)ban.subject.bytes);
+    }
+    error = error != 0 ? error : gs_preview_check(request, digest_of(&ban), fault);
     lifting.subject = ban.subject;
     response->status = 204;
-    return error != 0 ? error : decide(request, &lifting, fault);
+    return error != 0 ? error : decide(request, &lifting);
 }
 
 int gs_handle_get_ban(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -163,7 +190,9 @@ int gs_handle_get_ban(struct gs_request *request, struct gs_response *response, 
     struct gs_arena arena = {0};
     int error = find(request, &arena, &ban, fault);
     if (error == 0) {
+        ban.reason.length = gs_principal_has(request->principal, GS_SCOPE_AUDIT_READ) ? ban.reason.length : 0;
         response->status = 200;
+        gs_preview_tag(request, digest_of(&ban));
         write_ban(&ban, &response->body);
     }
     gs_arena_close(&arena);
@@ -171,30 +200,28 @@ int gs_handle_get_ban(struct gs_request *request, struct gs_response *response, 
 }
 
 int gs_handle_list_bans(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     struct gs_buffer *out = &response->body;
     struct gs_arena arena = {0};
     struct gs_ban *bans = NULL;
     char id[GS_BAN_ID_SIZE];
     uint32_t count = 0;
     bool more = false;
-    int error =
-        gs_bans_list(gs_gateway_bans(request->service->gateway), gs_query_text(request, "cursor"),
-                     (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &arena, &bans, &count, &more);
-    if (error == 0) {
-        response->status = 200;
-        gs_json_object(out, NULL);
-        gs_json_array(out, "items");
-        for (uint32_t i = 0; i < count; i++) {
-            write_ban(&bans[i], out);
-        }
-        gs_json_end_array(out);
-        if (more) {
-            gs_json_slice(out, "next", gs_ban_id(bans[count - 1].subject, id));
-        } else {
-            gs_json_null(out, "next");
-        }
-        gs_json_end_object(out);
+    gs_bans_list(gs_gateway_bans(request->service->gateway), gs_query_text(request, "cursor"),
+                 (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &arena, &bans, &count, &more);
+    response->status = 200;
+    gs_json_object(out, NULL);
+    gs_json_array(out, "items");
+    for (uint32_t i = 0; i < count; i++) {
+        write_ban(&bans[i], out);
     }
+    gs_json_end_array(out);
+    if (more) {
+        gs_json_slice(out, "next", gs_ban_id(bans[count - 1].subject, id));
+    } else {
+        gs_json_null(out, "next");
+    }
+    gs_json_end_object(out);
     gs_arena_close(&arena);
-    return error != 0 ? gs_fault_set(fault, error) : 0;
+    return 0;
 }

@@ -21,13 +21,16 @@
     operationId: getBan
     x-lane: worker
     tags: [operations]
-    x-scope: admin
+    x-scope: events:read
     x-aggregates: unrestricted
     summary: Get a subject's ban
-    description: If `player:SUB` has no ban, this returns the ban of that player's `player:PLAYER_ID`, and vice versa.
+    description: >-
+      If `player:SUB` or `player:PLAYER_ID` has no ban of its own, this returns another ban that blocks the player.
+      Without the scope `audit:read`, the reason is empty.
     responses:
       "200":
         description: The subject is banned. The body has the time and the reason of the ban.
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
     x-problems: [not_found]
   post:
@@ -40,13 +43,17 @@
     description: |
       As soon as a region receives the ban, it rejects every request that is authenticated as this subject with 403
       `banned`. The subject's earlier writes remain. A new ban replaces an existing ban of the same subject. A caller
-      cannot ban its own subject. A region accepts at most 100,000 active bans.
+      cannot ban its own subject. If all administrators are banned, create a token for a new subject. A region accepts
+      at most 100,000 active bans.
 
-      To ban a player, use the subject `player:SUB` or `player:PLAYER_ID`. These are separate bans, and either one
-      blocks the player.
+      To ban a player, use the subject `player:SUB` or `player:PLAYER_ID`. A subject without the prefix blocks both
+      a server with that subject and the player with that `sub` or id. These are separate bans, and each blocks the player.
 
       If one region bans a subject while another region concurrently lifts the ban, the later action takes effect in all
       regions. The other action is recorded in the conflict ledger.
+    parameters:
+      - {$ref: "#/components/parameters/IfMatchPreview"}
+      - {name: If-None-Match, in: header, description: "With `*`, the request does not replace a different ban of the subject.", schema: {type: string}}
     requestBody:
       required: true
       content:
@@ -57,7 +64,7 @@
       "200":
         description: The ban is active in this region and is being replicated to the other regions.
         content: {application/json: {schema: {$ref: "#/components/schemas/Ban"}}}
-    x-problems: [too_large, region_retired, draining]
+    x-problems: [precondition_failed, too_large, region_retired, draining]
   delete:
     operationId: unbanSubject
     x-lane: worker
@@ -65,7 +72,8 @@
     x-scope: admin
     x-aggregates: unrestricted
     summary: Lift a ban
-    description: Lifts the ban that a GET of this path returns.
+    description: Lifts the ban that a GET of this path returns. A ban without the prefix `player:` is lifted only under its own subject.
+    parameters: [{$ref: "#/components/parameters/IfMatchPreview"}]
     requestBody:
       required: false
       content:
@@ -75,7 +83,7 @@
     responses:
       "204":
         description: The ban is lifted in this region, and the change is being replicated to the other regions.
-    x-problems: [not_found, region_retired, draining]
+    x-problems: [not_found, precondition_failed, region_retired, draining]
 
 # The documents that it takes and gives.
 BanReason: {type: string, minLength: 1, maxLength: 1024, description: "A human-readable reason of at most 1,024 bytes. It is recorded in the history."}

@@ -43,8 +43,10 @@
       writes with `draining` and `GET /health/ready` fails. Reads and replication continue. The response arrives when
       every other region has that event and all earlier writes of this region. You can then stop the node.
 
-      All members must be linked. The request is idempotent. After 20 seconds it fails with `not_yet_stored`; the drain
-      then remains in effect, and repeating the request continues the wait.
+      All members must be linked. The request is idempotent. The last writable region cannot be drained, and there is no
+      read-only mode; to stop all play, block clients at the proxy. A drain remains safe even if the region crashes or
+      is restored. After 20 seconds it fails with `not_yet_stored`; the drain then remains in effect, and repeating the
+      request continues the wait.
 
       A restart of the node or `DELETE /cluster/drain` ends the drain. A takeover by a standby does not.
     requestBody:

@@ -9,7 +9,7 @@
     description: >-
       Returns the web dashboard, which displays regions and their connections, metrics, aggregates with their history,
       conflicts and sync jobs. The page sends requests only to this node and authenticates with the token that follows
-      `#token=` in its URL. See `docs/dashboard.md`.
+      `#token=` in its URL. See `docs/operations/dashboard.md`.
     parameters: [{$ref: "#/components/parameters/IfNoneMatchRead"}]
     responses:
       "200":

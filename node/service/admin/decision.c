@@ -14,45 +14,38 @@ static void await_regions(struct gs_command *command, uint32_t stored_in) {
     }
 }
 
-static int make_op(struct gs_arena *arena, const char *name, struct gs_slice value, struct gs_op *ret_op) {
+static void make_op(struct gs_arena *arena, const char *name, struct gs_slice value, struct gs_op *ret_op) {
     struct gs_slice *path = gs_arena_alloc(arena, sizeof *path);
     const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
-    if (path == NULL || copy == NULL) {
-        return GS_ENOMEM;
-    }
     *path = gs_text_slice(name);
     *ret_op = (struct gs_op){.kind = value.length > 0 ? GS_OP_SET : GS_OP_UNSET,
                              .path = {.depth = 1, .names = path},
                              .value = gs_slice_make(copy, value.length)};
-    return 0;
 }
 
-/* What the event sets, in `ret_ops`, which has room for OPS_MAX. 0 or GS_ENOMEM. */
-static int make_ops(struct gs_arena *arena, const struct gs_admin_decision *decision, struct gs_op *ret_ops,
-                    uint32_t *ret_count) {
+/* What the event sets, in `ret_ops`, which has room for OPS_MAX. */
+static void make_ops(struct gs_arena *arena, const struct gs_admin_decision *decision, struct gs_op *ret_ops,
+                     uint32_t *ret_count) {
     uint32_t count = 1;
-    int error = make_op(arena, decision->member, decision->value, &ret_ops[0]);
-    for (int i = 0; error == 0 && i < GS_DECISION_BESIDE_MAX && decision->beside[i].member != NULL; i++) {
-        error = make_op(arena, decision->beside[i].member, decision->beside[i].value, &ret_ops[count++]);
+    make_op(arena, decision->member, decision->value, &ret_ops[0]);
+    for (int i = 0; i < GS_DECISION_BESIDE_MAX && decision->beside[i].member != NULL; i++) {
+        make_op(arena, decision->beside[i].member, decision->beside[i].value, &ret_ops[count++]);
     }
-    if (error == 0 && decision->reason.length > 0) {
-        error = make_op(arena, "reason", decision->reason, &ret_ops[count++]);
+    if (decision->reason.length > 0) {
+        make_op(arena, "reason", decision->reason, &ret_ops[count++]);
     }
     *ret_count = count;
-    return error;
 }
 
-static int make_write(const struct gs_request *request, const struct gs_admin_decision *decision,
-                      struct gs_command *command) {
+static void make_write(const struct gs_request *request, const struct gs_admin_decision *decision,
+                       struct gs_command *command) {
     struct gs_arena *arena = &command->arena;
     struct gs_op *ops = gs_arena_alloc(arena, OPS_MAX * sizeof *ops);
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     uint32_t count = 0;
     const void *id = gs_arena_copy(arena, decision->id.bytes, decision->id.length);
-    if (id == NULL || ops == NULL || change == NULL || write == NULL || make_ops(arena, decision, ops, &count) != 0) {
-        return GS_ENOMEM;
-    }
+    make_ops(arena, decision, ops, &count);
     *change = (struct gs_write_change){
         .aggregate_type = gs_text_slice(decision->type),
         .aggregate_id = gs_slice_make(id, decision->id.length),
@@ -73,7 +66,6 @@ static int make_write(const struct gs_request *request, const struct gs_admin_de
     command->request.write.writes = write;
     command->request.write.count = 1;
     await_regions(command, decision->stored_in);
-    return 0;
 }
 
 static int check_decision(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -94,23 +86,18 @@ static int check_decision(struct gs_request *request, struct gs_response *respon
 
 int gs_await_decision(struct gs_request *request, const struct gs_admin_decision *decision) {
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    if (command == NULL || make_write(request, decision, command) != 0) {
-        gs_command_free(command);
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
+    make_write(request, decision, command);
     return gs_await_command(request, command, check_decision);
 }
 
 static int write_plan(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct gs_backend_result *plan = &gs_step_result(request)->result.backend;
     (void)response;
+    (void)fault;
     if (plan->write_count == 0) { /* another request has removed the action */
         return 0;
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.write.writes = plan->writes;
     command->request.write.count = plan->write_count;
     command->request.write.atomic = plan->write_count > 1;
@@ -123,10 +110,8 @@ static int write_plan(struct gs_request *request, struct gs_response *response, 
 
 int gs_await_plan(struct gs_request *request, const struct gs_backend_request *plan) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_BACKEND);
-    if (command != NULL) {
-        command->request.backend = *plan;
-        command->request.backend.query = GS_BACKEND_PLAN;
-        command->request.backend.author = request->principal->subject;
-    }
+    command->request.backend = *plan;
+    command->request.backend.query = GS_BACKEND_PLAN;
+    command->request.backend.author = request->principal->subject;
     return gs_await_success(request, command, write_plan);
 }

@@ -24,9 +24,8 @@ struct change {
 static int read_members(struct gs_request *request, const char *const *names, uint32_t count,
                         struct gs_slice *ret_values, struct gs_fault *fault) {
     struct gs_slice body = {0};
-    const int error = gs_step_state(request, sizeof(struct change), NULL) == NULL
-                          ? gs_fault_set(fault, GS_ENOMEM)
-                          : gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
+    gs_step_state(request, sizeof(struct change), NULL);
+    const int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
     return error != 0 ? error : gs_members_read(body, "", names, count, ret_values, &fault->problem);
 }
 

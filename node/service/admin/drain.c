@@ -84,9 +84,7 @@ static int submit(struct gs_request *request, struct gs_response *response, stru
     (void)response, (void)fault;
     gs_command_free(draining->command);
     draining->command = gs_command_new(GS_COMMAND_DRAIN);
-    if (draining->command != NULL) {
-        draining->command->request.drain = draining->asked;
-    }
+    draining->command->request.drain = draining->asked;
     return gs_await_success(request, draining->command, examine);
 }
 
@@ -94,11 +92,8 @@ static void close_draining(void *state) {
     gs_command_free(((struct draining *)state)->command);
 }
 
-static int start(struct gs_request *request, struct gs_drain_request asked, struct gs_fault *fault) {
+static int start(struct gs_request *request, struct gs_drain_request asked) {
     struct draining *draining = gs_step_state(request, sizeof *draining, close_draining);
-    if (draining == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *draining = (struct draining){.asked = asked, .began_ms = gs_mono_ms()};
     draining->asked.actor = request->principal->subject;
     return gs_step_then(request, submit);
@@ -126,12 +121,13 @@ int gs_handle_drain_region(struct gs_request *request, struct gs_response *respo
     struct gs_drain_request asked = {0};
     (void)response;
     int error = request->body.length > 0 ? read_target(request, &asked.region, fault) : 0;
-    return error != 0 ? error : start(request, asked, fault);
+    return error != 0 ? error : start(request, asked);
 }
 
 int gs_handle_end_drain(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     struct gs_drain_request asked = {.ends = true};
     (void)response;
     asked.region = gs_query_text(request, "region");
-    return start(request, asked, fault);
+    return start(request, asked);
 }

@@ -29,12 +29,8 @@ struct wish {
     struct gs_slice importer; /* text; empty: whoever has it */
 };
 
-/* NULL when out of memory. */
 static struct gs_command *ask(struct gs_request *request, struct gs_slice id, struct gs_slice importer) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_FORKS);
-    if (command == NULL) {
-        return NULL;
-    }
     command->request.forks.id = id;
     command->request.forks.importer = importer;
     command->request.forks.with_changes =
@@ -47,9 +43,6 @@ int gs_handle_list_forks(struct gs_request *request, struct gs_response *respons
     const struct gs_slice key = gs_query_text(request, "idempotencyKey");
     const struct gs_slice actor = gs_query_text(request, "actor");
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     struct gs_forks_request *wanted = &command->request.forks;
     wanted->offset = gs_query_uint(request, "offset");
     wanted->with_copies = gs_query_is(request, "allRegions", "true");
@@ -81,9 +74,7 @@ int gs_handle_dismiss_lost_writes(struct gs_request *request, struct gs_response
     struct gs_command *command = ask(request, request->target.segments[1], (struct gs_slice){0});
     const int error = check_id(request->target.segments[1], fault);
     response->status = 204;
-    if (command != NULL) {
-        command->request.forks.dismissed_seq = gs_query_uint(request, "through");
-    }
+    command->request.forks.dismissed_seq = gs_query_uint(request, "through");
     return error != 0 ? error : gs_await_success(request, command, NULL);
 }
 
@@ -227,7 +218,7 @@ static int make_verdict(const struct gs_fork_choice *choice, const struct wish *
 }
 
 static int write_decision(struct gs_request *request, struct gs_slice id, const struct wish *wish,
-                          const struct gs_fork_verdict *verdict, struct gs_fault *fault) {
+                          const struct gs_fork_verdict *verdict) {
     struct gs_buffer value = {0};
     gs_fork_verdict_write(verdict, &value);
     const struct gs_admin_decision decision = {.type = GS_FORK_TYPE,
@@ -236,7 +227,7 @@ static int write_decision(struct gs_request *request, struct gs_slice id, const 
                                                .member = "decision",
                                                .value = gs_slice_make(value.bytes, value.length),
                                                .reason = wish->reason};
-    int error = value.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    int error = gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     return error;
 }
@@ -264,15 +255,12 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
     }
     response->status = 200;
     answer(id, &verdict, &response->body);
-    return write_decision(request, id, wish, &verdict, fault);
+    return write_decision(request, id, wish, &verdict);
 }
 
 int gs_handle_decide_fork(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct wish *wish = gs_step_state(request, sizeof *wish, NULL);
     (void)response;
-    if (wish == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = read_wish(request, &request->arena, wish, fault);
     error = error != 0 ? error : check_id(request->target.segments[1], fault);
     return error != 0 ? error

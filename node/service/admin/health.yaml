@@ -39,7 +39,8 @@
     summary: Probe readiness
     description: |
       After a start, the node returns 503 with the status `starting` until it has the events that its reachable peers
-      had when they connected. `checks.core.missingEvents` of `GET /health` shows the progress.
+      had when they connected. `checks.core.missingEvents` of `GET /health` shows the progress. A node is also not ready
+      while its store is unavailable, its clock is wrong, no peer trusts it, or it is retired or drained.
 
       With `GS_STANDBY=on`, a standby returns 503 with the status `standby`. During a hand-over, the successor returns
       200 and holds requests until it is active, and the old process returns 503 with the status `shutting_down`. An

@@ -1,4 +1,4 @@
-/* Repeats or dismisses the listed lost writes, one after the other (node/core/forks/repeat.h). */
+/* Repeats or dismisses the listed lost writes, one after the other (node/core/lost/repeat.h). */
 #include "gossip/actor.h"
 #include "node/base/clock.h"
 #include "node/history/repeat_review.h"
@@ -13,6 +13,7 @@
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
+#include "node/service/state/writing.h"
 #include "node/store/removal_clock.h"
 
 #include <globalstate/json_document.h>
@@ -26,6 +27,7 @@ enum outcome { REPEATED, RETRIED, DISMISSED, UNCONFIRMED, REJECTED, POSTPONED, D
 struct page {
     struct gs_forks_request wanted;
     bool dismisses, is_preview, is_confirmed;
+    bool is_checking; /* the write is previewed again first, for If-Match */
     uint32_t wait_ms, count;
     uint32_t reviews; /* of the current entry */
     uint64_t end_mono_ms;
@@ -47,9 +49,8 @@ static int take_plan(struct gs_request *request, struct gs_response *response, s
 static int ask_for_plan(struct gs_request *request) {
     struct page *page = request->state;
     free_commands(page);
-    if ((page->plan = gs_command_new(GS_COMMAND_FORKS)) != NULL) {
-        page->plan->request.forks = page->wanted;
-    }
+    page->plan = gs_command_new(GS_COMMAND_FORKS);
+    page->plan->request.forks = page->wanted;
     return gs_await_success(request, page->plan, take_plan);
 }
 
@@ -60,6 +61,18 @@ static int conclude(struct gs_request *request, enum outcome outcome, const char
     struct page *page = request->state;
     const struct gs_repeat *repeat = page->plan->result.forks.repeat;
     struct gs_buffer *out = &request->response.body;
+    if (page->is_preview && !page->dismisses && page->wanted.event_id.length > 0 && page->count == 0) {
+        struct gs_buffer fact = {};
+        gs_buffer_printf(&fact, "%s %s", names[outcome], detail != nullptr ? detail : "");
+        const uint64_t digest = gs_preview_hash(&fact);
+        if (page->is_checking) {
+            page->is_checking = page->is_preview = false;
+            page->is_confirmed = gs_query_is(request, "confirm", "true");
+            const int error = gs_preview_check(request, digest, &request->fault);
+            return error != 0 ? error : ask_for_plan(request);
+        }
+        gs_preview_tag(request, digest);
+    }
     if (page->is_preview && !page->dismisses && page->wanted.event_id.length == 0 && repeat->follows_listed &&
         outcome != RETRIED && outcome != POSTPONED) {
         outcome = DEPENDENT;
@@ -144,10 +157,7 @@ static int submit(struct gs_request *request, struct gs_repeat *repeat) {
     struct page *page = request->state;
     gs_command_free(page->write);
     struct gs_command *command = page->write = gs_command_new(GS_COMMAND_WRITE);
-    struct gs_action_call *call = command != NULL && repeat->args.length > 0 ? gs_command_add_call(command) : NULL;
-    if (command == NULL || (call == NULL && repeat->args.length > 0)) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
+    struct gs_action_call *call = repeat->args.length > 0 ? gs_command_add_call(command) : NULL;
     struct gs_write_request *write = &command->request.write;
     if (call != NULL) {
         call->write = repeat->write;
@@ -224,15 +234,12 @@ static int take_plan(struct gs_request *request, struct gs_response *response, s
                      "A repeated write has a new eventId, so such workers act again.");
     }
     gs_json_end_object(&response->body);
-    gs_request_audit_remark(request, page->is_preview ? gs_text_slice("preview") : page->wanted.event_id);
+    gs_request_audit_remark(request, page->wanted.event_id);
     return 0;
 }
 
 static int begin(struct gs_request *request, bool dismisses, struct gs_fault *fault) {
     struct page *page = gs_step_state(request, sizeof *page, free_commands);
-    if (page == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *page = (struct page){.wanted = {.plans_repeat = true,
                                      .offset = gs_query_uint(request, "cursor"),
                                      .event_id = gs_query_text(request, "eventId"),
@@ -247,9 +254,13 @@ static int begin(struct gs_request *request, bool dismisses, struct gs_fault *fa
     if ((length != NULL && strcmp(length, "0") != 0) || gs_request_find_header(request, "Transfer-Encoding") != NULL) {
         return gs_problem_set(&fault->problem, GS_EINVAL, NULL, "this route takes query parameters, and no body");
     }
-    if (page->is_confirmed && page->wanted.event_id.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "confirm", "needs eventId, because it applies to one write");
+    page->is_checking = !page->is_preview && !dismisses && gs_preview_is_confirmed(request);
+    if ((page->is_confirmed || page->is_checking) && page->wanted.event_id.length == 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, page->is_confirmed ? "confirm" : "If-Match",
+                              "needs eventId, because it applies to one write");
     }
+    page->is_preview |= page->is_checking;
+    page->is_confirmed &= !page->is_checking;
     gs_json_object(&request->response.body, NULL);
     gs_json_array(&request->response.body, "items");
     const int error = gs_request_wait_ms(request, "Wait", &page->wait_ms, fault);

@@ -12,8 +12,26 @@
       you send this request twice or to two regions, or if the client retries later. Entries that are `repeated` or
       `retried` leave the list in all regions.
 
+      Without `confirm`, a write is repeated only with the meaning that it had:
+
+      - No write may overwrite a later change, restore what was removed later, or reach an aggregate that was deleted or
+        has expired since, even if its id is in use again. An aggregate that only became empty does not count as
+        deleted.
+      - An append with `keep` needs a log without later entries, and a score needs its season.
+      - A call must make exactly the same changes, without a random draw.
+      - A dependent write needs aggregates that nobody else has changed since. That is a PUT, a removal, or a write with
+        `require`, a version, an ETag, `create`, an index, a leaderboard's `max` or `min`, or a `set` of anything but a
+        register. All writes of release 0.8 count as dependent.
+
+      A write is also `unconfirmed` if it had no `Idempotency-Key`, is a day old, or belongs to an atomic batch. The
+      node never repeats rollbacks, definitions, and edits of list or log entries. Each write waits for its home, so for
+      a long list, begin in the heir, which has most of the homes.
+
       One request handles at most 1,000 entries, for about 2 s. If the response has `next`, send that as `cursor`.
+
+      A dry run with `eventId`, and without `confirm`, has a `Preview-Tag` that covers the `outcome` and its `detail`.
     parameters:
+      - {$ref: "#/components/parameters/IfMatchPreview"}
       - {name: dryRun, in: query, description: "If `true`, nothing changes. A write whose outcome depends on an earlier one is then `dependent`, unless `eventId` selects it.", schema: {type: string, enum: ["true", "false"]}}
       - {name: confirm, in: query, description: "If `true`, the write `eventId` is repeated even if it would be `unconfirmed`.", schema: {type: string, enum: ["true", "false"]}}
       - {$ref: "#/components/parameters/LostEventId"}
@@ -24,7 +42,9 @@
     responses:
       "200":
         description: The outcome of each write.
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/LostWriteOutcomes"}}}
+    x-problems: [precondition_failed]
 /forks/refused/dismiss:
   post:
     operationId: dismissMatchingLostWrites

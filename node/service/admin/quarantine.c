@@ -16,12 +16,9 @@
 
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1024 };
 
-/* NULL when out of memory. */
 static struct gs_command *ask(struct gs_request *request, struct gs_slice id) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_QUARANTINE);
-    if (command != NULL) {
-        command->request.quarantine.id = id;
-    }
+    command->request.quarantine.id = id;
     return command;
 }
 
@@ -115,7 +112,7 @@ static int release(struct gs_request *request, struct gs_response *response, str
 
 int gs_handle_release_quarantined(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice *reason = gs_step_state(request, sizeof *reason, NULL);
-    int error = reason == NULL ? gs_fault_set(fault, GS_ENOMEM) : read_reason(request, &request->arena, reason, fault);
+    int error = read_reason(request, &request->arena, reason, fault);
     (void)response;
     if (error == 0 && request->target.segments[1].length == 0) { /* the core would return all items */
         error = gs_fault_set(fault, GS_ENOTFOUND);

@@ -67,9 +67,6 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
 int gs_handle_retire_peer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_RETIRE);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.retire.region = request->target.segments[1];
     command->request.retire.actor = request->principal->subject;
     command->request.retire.is_stopped = gs_query_is(request, "stopped", "true");

@@ -63,11 +63,9 @@ static int examine(struct gs_request *request, struct gs_response *response, str
 static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct suspending *suspending = request->state;
     (void)response;
+    (void)fault;
     gs_command_free(suspending->command);
     suspending->command = gs_command_new(GS_COMMAND_SUSPEND);
-    if (suspending->command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     suspending->command->request.suspend =
         (struct gs_suspend_request){.region = request->target.segments[1],
                                     .actor = request->principal->subject,
@@ -82,11 +80,9 @@ static void close_suspending(void *state) {
 }
 
 int gs_handle_suspend_peer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     struct suspending *suspending = gs_step_state(request, sizeof *suspending, close_suspending);
     (void)response;
-    if (suspending == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *suspending = (struct suspending){.began_ms = gs_mono_ms()};
     return gs_step_then(request, submit);
 }
@@ -103,8 +99,6 @@ static int respond_unfenced(struct gs_request *request, struct gs_response *resp
 int gs_handle_unfence_region(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_SUSPEND);
     (void)response, (void)fault;
-    if (command != NULL) {
-        command->request.suspend.lifts_fence = true;
-    }
+    command->request.suspend.lifts_fence = true;
     return gs_await_success(request, command, respond_unfenced);
 }

@@ -1,5 +1,6 @@
 /* Sync jobs: POST /sync starts one, GET /sync lists them, GET /sync/{id} shows one (?watch: as it goes on, as
  * server-sent events), DELETE /sync/{id} cancels it. The jobs are the core's (node/core/jobs/jobs.h). */
+#include "node/service/access/audit.h"
 #include "node/service/handlers.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
@@ -59,9 +60,6 @@ static int read_names(struct gs_slice value, const char *member, uint32_t max, s
         error = gs_problem_set(problem, GS_EINVAL, field, "must have 1 to %u items", max);
     }
     struct gs_slice *names = error == 0 ? gs_arena_alloc(arena, count * sizeof *names) : NULL;
-    if (error == 0 && names == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory");
-    }
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         char index[16];
         snprintf(index, sizeof index, "%u", i);
@@ -97,6 +95,9 @@ static int read_request(struct gs_request *request, struct gs_command *command, 
     }
     if (error == 0 && members[3].bytes != NULL) {
         error = gs_member_bool(members[3], "", names[3], &sync->dry_run, &fault->problem);
+    }
+    if (error == 0 && sync->dry_run) {
+        gs_request_audit_dry_run(request);
     }
     if (error == 0 && members[4].bytes != NULL) {
         error = gs_member_uint(members[4], "", names[4], &sync->rate, &fault->problem);
@@ -137,9 +138,6 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
 
 static int submit(struct gs_request *request, enum gs_sync_ask ask, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_SYNC);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.sync.ask = ask;
     command->request.sync.id = request->target.segment_count > 1 ? request->target.segments[1] : (struct gs_slice){0};
     int error = 0;

@@ -37,7 +37,7 @@ static int send_sync(struct gs_request *request, struct gs_response *response, s
     int error = gs_sync_fault(command, fault);
     if (error == 0) {
         gs_render_result(command, &job);
-        error = job.failed != 0 ? job.failed : gs_patterns_filter(request, &job);
+        gs_patterns_filter(request, &job);
     }
     gs_command_free(command);
     struct gs_slice json = gs_slice_make(job.bytes, job.length);
@@ -50,13 +50,11 @@ static int send_sync(struct gs_request *request, struct gs_response *response, s
 }
 
 static int poll_sync(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     if (response->streamed && request->woken == GS_WAKE_STOPPING) {
         return 0;
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.sync.ask = GS_SYNC_GET;
     command->request.sync.id = request->target.segments[1];
     return gs_await_command(request, command, send_sync); /* which always runs, and frees the command */
@@ -64,9 +62,6 @@ static int poll_sync(struct gs_request *request, struct gs_response *response, s
 
 int gs_sync_watch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
-    if (watch == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     watch->watchers = &request->service->sync_watchers;
     watch->until_ms = gs_mono_ms() + WATCH_MS_MAX;
     if (atomic_fetch_add(watch->watchers, 1) >= GS_SYNC_WATCHERS_MAX) {

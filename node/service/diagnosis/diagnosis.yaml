@@ -47,8 +47,9 @@
     x-aggregates: unrestricted
     summary: Get the stored bytes and their growth, by type and by table
     description: >-
-      The node measures the tables, and reads a sample of the log for up to a second. An estimate of growth is null
-      until it covers ten minutes, and covers at most the last day.
+      The node measures the tables, and reads a sample of the log for up to a second. It reuses the sample for an
+      hour, unless 3% of the log's records are new or removed. An estimate of growth is null until it covers ten
+      minutes, and covers at most the last day.
     responses:
       "200":
         description: The sizes in this region.
@@ -112,7 +113,7 @@ LoadAnalytics:
           localEvents: *count
           remoteEvents: *count
           lagEvents: {allOf: [*count], description: "The most events that any peer lacked at the end."}
-          readP50: &latency {type: number, nullable: true, description: "Milliseconds, estimated from a histogram; null without samples."}
+          readP50: &latency {type: number, nullable: true, description: "Milliseconds, estimated from a histogram, and at most the interval's longest duration; null without samples."}
           readP99: *latency
           writeP50: *latency
           writeP99: *latency
@@ -181,7 +182,7 @@ StorageAnalytics:
       description: The size once the retention period is full, at the current growth. Null if data is retained forever.
     types:
       type: array
-      description: The types' shares of the tables and files of the kind `history`, largest first.
+      description: The types' shares of the tables and files of the kind `history`, largest first. Their growth adds up to at most that of those tables and files.
       items:
         type: object
         additionalProperties: false
@@ -199,7 +200,7 @@ StorageAnalytics:
       properties: {bytes: *count, estimatedBytesPerDay: *optional, retentionSeconds: *optional, estimatedBytesAtRetention: *retained}
     tables:
       type: array
-      description: PostgreSQL's tables, each with its partitions and indexes, and the node's files.
+      description: PostgreSQL's tables, each with its partitions and indexes, and the node's files. SQLite's write-ahead files are one item, which has no growth.
       items:
         type: object
         additionalProperties: false

@@ -10,8 +10,6 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 enum {
     WAIT_US = 3000000,
@@ -30,67 +28,6 @@ struct examination {
     uint32_t count;
     struct gs_region_report reports[REGIONS_MAX];
 };
-
-static const struct {
-    const char *setting, *consequence;
-} consequences[] = {
-    {"GS_SUSPEND_AFTER", "a region with 0 has no automatic failover, and the others fail over after different times"},
-    {"GS_FENCE_AFTER", "a region with 0 or a longer time keeps selling while it is cut off, and loses those writes"},
-    {"GS_RETENTION", "the regions return different histories, and a rollback works in only some of them"},
-    {"GS_AUDIT_DAYS", "the regions' audit logs cover different periods"},
-    {"GS_AWAIT_PEER", "a region with `off` can serve outdated state after a restore or a reboot"},
-    {"GS_MAX_SKEW", "some regions quarantine events that others apply"},
-    {"GS_JWT_AUDIENCE", "a token that one region accepts can get 401 in another"},
-    {"GS_JWT_ISSUER", "a token that one region accepts can get 401 in another"},
-};
-
-static struct gs_slice setup_of(const struct gs_region_report *report, const char *member) {
-    return gs_map_get(gs_map_get(report->body, "setup"), member);
-}
-
-/* An empty `setting` stands for the kind of store. */
-static struct gs_slice value_of(const struct gs_region_report *report, struct gs_slice setting) {
-    return setting.length > 0 ? gs_items_find(setup_of(report, "settings"), setting) : setup_of(report, "store");
-}
-
-/* Names each region with its value. The finding concerns the regions outside the largest group. */
-static void compare_setting(const struct examination *all, struct gs_slice setting, struct gs_buffer *out) {
-    const char *regions[REGIONS_MAX];
-    struct gs_setup_finding finding = {.code = gs_text_slice(setting.length > 0 ? "settings_differ" : "stores_differ"),
-                                       .regions = regions};
-    struct gs_buffer detail = {0};
-    struct gs_slice usual = {0};
-    uint32_t most = 0;
-    for (uint32_t i = 0; i < all->count; i++) {
-        const struct gs_slice value = value_of(&all->reports[i], setting);
-        uint32_t same = 0;
-        for (uint32_t j = 0; value.length > 0 && j < all->count; j++) {
-            same += gs_slice_compare(value, value_of(&all->reports[j], setting)) == 0 ? 1 : 0;
-        }
-        usual = same > most ? value : usual;
-        most = same > most ? same : most;
-    }
-    gs_buffer_printf(&detail, "%.*s is", TEXT(setting.length > 0 ? setting : gs_text_slice("the store")));
-    for (const struct gs_region_report *report = all->reports; report < all->reports + all->count; report++) {
-        const struct gs_slice value = value_of(report, setting);
-        const struct gs_slice text = gs_item_text(value).length > 0 ? gs_item_text(value) : gs_text_slice("not set");
-        if (value.length > 0) {
-            gs_buffer_printf(&detail, "%s %.*s in %s", report > all->reports ? "," : "", TEXT(text), report->region);
-            regions[finding.region_count] = report->region;
-            finding.region_count += gs_slice_compare(value, usual) != 0 ? 1 : 0;
-        }
-    }
-    for (size_t i = 0; i < sizeof consequences / sizeof consequences[0]; i++) {
-        finding.consequence = gs_slice_is(setting, consequences[i].setting) ? gs_text_slice(consequences[i].consequence)
-                                                                            : finding.consequence;
-    }
-    finding.detail = gs_contents_of(&detail);
-    if (finding.region_count > 0) {
-        gs_setup_finding_write(&finding, out);
-    }
-    out->failed = out->failed != 0 ? out->failed : detail.failed;
-    gs_buffer_close(&detail);
-}
 
 /* Returns the edit distance of two names, ignoring case. */
 static size_t distance(struct gs_slice a, struct gs_slice b) {
@@ -141,7 +78,7 @@ static struct gs_slice host_of(struct gs_slice address) {
 static void check_seed(const struct examination *all, const char *region, struct gs_slice seed, struct gs_buffer *out) {
     struct gs_slice meant = {0};
     for (const struct gs_region_report *report = all->reports; report < all->reports + all->count; report++) {
-        const struct gs_slice address = gs_item_text(setup_of(report, "address"));
+        const struct gs_slice address = gs_item_text(gs_map_get(report->setup, "address"));
         if (host_of(address).length == 0 || gs_slice_compare(address, seed) == 0) {
             return;
         }
@@ -169,9 +106,8 @@ static void add_condition(const struct examination *all, uint32_t reporter, cons
         .consequence = gs_text_slice(is_problem ? "/health lists this as a problem" : "/health lists this as a notice"),
         .remedy = gs_map_text(condition, "remedy"),
         .regions = regions};
-    if (finding.code.length > strlen("_differ") &&
-        memcmp(finding.code.bytes + finding.code.length - strlen("_differ"), "_differ", strlen("_differ")) == 0) {
-        return; /* the comparisons give the details */
+    if (gs_setup_is_difference(finding.code)) {
+        return; /* gs_reports_compare gives the details, which a notice omits */
     }
     for (uint32_t i = 0; i < all->count; i++) {
         bool has = i == reporter;
@@ -191,14 +127,13 @@ static void add_condition(const struct examination *all, uint32_t reporter, cons
 static void check_region(const struct examination *all, uint32_t index, struct gs_buffer *out) {
     const struct gs_region_report *report = &all->reports[index];
     const char *region = report->region;
-    const char *own = all->reports[0].region;
     const int64_t ahead_ms = gs_item_integer(gs_map_get(report->body, "clockAheadMs"));
     const int64_t backup_s = gs_item_integer(gs_map_get(report->body, "backupAgeSeconds"));
     if (report->body.length == 0) {
         gs_setup_finding_add(out, region, "region_unchecked",
                              report->is_linked ? "%s has sent no report to %s; its link is failing"
                                                : "%s has no direct link to %s",
-                             region, own);
+                             region, all->reports[0].region);
         return;
     }
     for (struct gs_items each = gs_items_of(gs_map_get(report->body, "problems")); gs_items_next(&each);) {
@@ -207,31 +142,25 @@ static void check_region(const struct examination *all, uint32_t index, struct g
     for (struct gs_items each = gs_items_of(gs_map_get(report->body, "notices")); gs_items_next(&each);) {
         add_condition(all, index, "notices", each.value, out);
     }
-    if (report->lacks_our_key || report->has_other_key) {
-        gs_setup_finding_add(out, region, "token_keys_differ", "%s lacks a token key of %s",
-                             report->lacks_our_key ? region : own, report->lacks_our_key ? own : region);
-    }
-    if (report->has_other_revocations) {
-        gs_setup_finding_add(out, region, "revocations_differ", "%s and %s have not revoked the same tokens", region,
-                             own);
-    }
     for (struct gs_items each = gs_items_of(gs_map_get(report->body, "findings")); gs_items_next(&each);) {
-        gs_setup_finding_write(&(struct gs_setup_finding){gs_map_text(each.value, "code"),
-                                                          gs_map_text(each.value, "detail"),
-                                                          gs_map_text(each.value, "consequence"),
-                                                          gs_map_text(each.value, "remedy"), &region, 1},
-                               out);
+        const struct gs_setup_finding finding = {.code = gs_map_text(each.value, "code"),
+                                                 .detail = gs_map_text(each.value, "detail"),
+                                                 .consequence = gs_map_text(each.value, "consequence"),
+                                                 .remedy = gs_map_text(each.value, "remedy"),
+                                                 .regions = &region,
+                                                 .region_count = 1};
+        gs_setup_finding_write(&finding, out);
     }
     if (ahead_ms > CLOCK_MS_MAX || ahead_ms < -CLOCK_MS_MAX) {
         gs_setup_finding_add(out, region, "clock_differs", "the clock is %.1f s %s those of the other regions",
                              (ahead_ms > 0 ? 1e-3 : -1e-3) * (double)ahead_ms, ahead_ms > 0 ? "ahead of" : "behind");
     }
-    for (struct gs_items setting = gs_items_of(setup_of(report, "types")); gs_items_next(&setting);) {
+    for (struct gs_items setting = gs_items_of(gs_map_get(report->setup, "types")); gs_items_next(&setting);) {
         for (struct gs_items each = gs_items_of(setting.value); gs_items_next(&each);) {
             check_type(all, region, setting.name, gs_item_text(each.value), out);
         }
     }
-    for (struct gs_items each = gs_items_of(setup_of(report, "seeds")); gs_items_next(&each);) {
+    for (struct gs_items each = gs_items_of(gs_map_get(report->setup, "seeds")); gs_items_next(&each);) {
         check_seed(all, region, gs_item_text(each.value), out);
     }
     if (backup_s < 0) {
@@ -248,8 +177,8 @@ static void write_region(const struct gs_region_report *report, struct gs_buffer
     gs_json_slice(out, "status",
                   report->body.length > 0 ? gs_map_text(report->body, "status") : gs_text_slice("unknown"));
     gs_json_value(out, "version", gs_map_get(report->body, "version"));
-    gs_json_value(out, "store", setup_of(report, "store"));
-    gs_json_value(out, "url", setup_of(report, "url"));
+    gs_json_value(out, "store", gs_map_get(report->setup, "store"));
+    gs_json_value(out, "url", gs_map_get(report->setup, "url"));
     gs_json_value(out, "backupAgeSeconds",
                   backup_s >= 0 ? gs_map_get(report->body, "backupAgeSeconds") : (struct gs_slice){0});
     gs_json_end_object(out);
@@ -275,10 +204,7 @@ static int examine(struct gs_request *request, struct gs_response *response, str
     }
     gs_json_end_array(out);
     gs_json_array(out, "findings");
-    compare_setting(all, (struct gs_slice){0}, out);
-    for (struct gs_items each = gs_items_of(setup_of(all->reports, "settings")); gs_items_next(&each);) {
-        compare_setting(all, each.name, out);
-    }
+    gs_reports_compare(all->reports, all->count, out);
     for (uint32_t i = 0; i < all->count; i++) {
         check_region(all, i, out);
     }
@@ -297,9 +223,6 @@ static int take_types(struct gs_request *request, struct gs_response *response, 
     static const struct gs_list_result none;
     struct examination *all = gs_step_state(request, sizeof *all, close_examination);
     (void)response;
-    if (all == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     all->types = fault->problem.code == 0 ? &gs_step_result(request)->result.list : &none;
     all->begun_us = gs_reports_refresh(request->service->reports);
     return gs_step_then(request, examine);

@@ -11,9 +11,7 @@
 /* Asks the core for all types and the largest aggregates (gs_list_request.is_diagnosis). */
 static inline int gs_await_diagnosis(struct gs_request *request, gs_step_fn next) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_LIST);
-    if (command != NULL) {
-        command->request.list.types_only = command->request.list.is_diagnosis = true;
-    }
+    command->request.list.types_only = command->request.list.is_diagnosis = true;
     return gs_await_success(request, command, next);
 }
 

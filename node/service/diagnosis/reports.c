@@ -21,16 +21,19 @@ enum {
     DEPTH_MAX = 8
 };
 
+#define TEXT(slice) (int)(slice).length, (const char *)(slice).bytes
+
 struct question {
     uint8_t nonce[NONCE_SIZE];
     int64_t now_s; /* both sides ignore the revocations that have expired by then */
 };
 
 struct peer {
-    struct gs_region_report report; /* without the body */
+    struct gs_region_report report; /* without the body and the setup */
     struct gs_buffer body;
-    uint64_t link, seen_us;       /* when the link was last offered */
-    uint64_t asked_us, report_us; /* the times of the open question, and of the one that `body` responds to */
+    struct gs_buffer other_settings; /* the names of those that differ from the ones of this node */
+    uint64_t link, seen_us;          /* when the link was last offered */
+    uint64_t asked_us, report_us;    /* the times of the open question, and of the one that `body` responds to */
     struct question question;
 };
 
@@ -45,9 +48,6 @@ struct gs_reports {
 struct gs_reports *gs_reports_new(struct gs_service *service, const struct gs_service_config *config) {
     struct gs_reports *reports = calloc(1, sizeof *reports);
     const char *setup = config->setup != NULL ? config->setup : "{}";
-    if (reports == NULL) {
-        return NULL;
-    }
     reports->service = service;
     pthread_mutex_init(&reports->lock, NULL);
     if (gs_json_parse(setup, strlen(setup), DEPTH_MAX, &reports->setup, NULL) != 0) {
@@ -61,6 +61,7 @@ void gs_reports_free(struct gs_reports *reports) {
     if (reports != NULL) {
         for (size_t i = 0; i < GS_NODE_PEERS_SHOWN; i++) {
             gs_buffer_close(&reports->peers[i].body);
+            gs_buffer_close(&reports->peers[i].other_settings);
         }
         gs_buffer_close(&reports->setup);
         pthread_mutex_destroy(&reports->lock);
@@ -175,6 +176,7 @@ static void ask(void *context, uint64_t link, const char *region, struct gs_buff
     struct peer *peer = find_peer(reports, region);
     if (link > peer->link || strcmp(peer->report.region, region) != 0) { /* link ids rise */
         gs_buffer_close(&peer->body);
+        gs_buffer_close(&peer->other_settings);
         *peer = (struct peer){.link = link};
         snprintf(peer->report.region, sizeof peer->report.region, "%s", region);
     }
@@ -193,20 +195,98 @@ static void ask(void *context, uint64_t link, const char *region, struct gs_buff
     pthread_mutex_unlock(&reports->lock);
 }
 
+/* An empty `setting` stands for the kind of store. */
+static struct gs_slice value_of(const struct gs_region_report *report, struct gs_slice setting) {
+    return setting.length > 0 ? gs_items_find(gs_map_get(report->setup, "settings"), setting)
+                              : gs_map_get(report->setup, "store");
+}
+
+/* Names each region with its value. The finding concerns the regions outside the largest group. Returns true if
+ * there are any. */
+static bool compare_setting(const struct gs_region_report *reports, uint32_t count, struct gs_slice setting,
+                            struct gs_buffer *out) {
+    const char *regions[GS_NODE_PEERS_SHOWN + 1];
+    const char *code = setting.length > 0 ? "settings_differ" : "stores_differ";
+    struct gs_setup_finding finding = {.code = gs_characters_of(code), .setting = setting, .regions = regions};
+    struct gs_buffer detail = {0};
+    struct gs_slice usual = {0};
+    uint32_t most = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct gs_slice value = value_of(&reports[i], setting);
+        uint32_t same = 0;
+        for (uint32_t j = 0; value.length > 0 && j < count; j++) {
+            same += gs_slice_compare(value, value_of(&reports[j], setting)) == 0 ? 1 : 0;
+        }
+        usual = same > most ? value : usual;
+        most = same > most ? same : most;
+    }
+    gs_buffer_printf(&detail, "%.*s is", TEXT(setting.length > 0 ? setting : gs_characters_of("the store")));
+    for (const struct gs_region_report *report = reports; report < reports + count; report++) {
+        const struct gs_slice value = value_of(report, setting);
+        const struct gs_slice text = gs_item_text(value).length > 0 ? gs_item_text(value) : gs_characters_of("not set");
+        if (value.length > 0) {
+            gs_buffer_printf(&detail, "%s %.*s in %s", report > reports ? "," : "", TEXT(text), report->region);
+            regions[finding.region_count] = report->region;
+            finding.region_count += gs_slice_compare(value, usual) != 0 ? 1 : 0;
+        }
+    }
+    finding.detail = gs_contents_of(&detail);
+    if (finding.region_count > 0 && out != NULL) {
+        gs_setup_finding_write(&finding, out);
+    }
+    gs_buffer_close(&detail);
+    return finding.region_count > 0;
+}
+
+/* Writes the findings to `out`, unless that is NULL, and appends the names of the settings that differ to `names`. */
+static void compare_settings(const struct gs_region_report *reports, uint32_t count, struct gs_buffer *out,
+                             struct gs_buffer *names) {
+    if (compare_setting(reports, count, (struct gs_slice){0}, out)) {
+        gs_buffer_text(names, "the kind of DATABASE_URL");
+    }
+    for (struct gs_items each = gs_items_of(gs_map_get(reports[0].setup, "settings")); gs_items_next(&each);) {
+        if (compare_setting(reports, count, each.name, out)) {
+            gs_buffer_printf(names, "%s%.*s", names->length > 0 ? ", " : "", TEXT(each.name));
+        }
+    }
+}
+
+void gs_reports_compare(const struct gs_region_report *reports, uint32_t count, struct gs_buffer *out) {
+    const char *own = reports[0].region;
+    struct gs_buffer names = {0};
+    compare_settings(reports, count, out, &names);
+    gs_buffer_close(&names);
+    for (const struct gs_region_report *report = reports; report < reports + count; report++) {
+        const char *region = report->region;
+        if (report->lacks_our_key || report->has_other_key) {
+            gs_setup_finding_add(out, region, "token_keys_differ", "%s lacks a token key of %s",
+                                 report->lacks_our_key ? region : own, report->lacks_our_key ? own : region);
+        }
+        if (report->has_other_revocations) {
+            gs_setup_finding_add(out, region, "revocations_differ", "%s and %s have not revoked the same tokens",
+                                 region, own);
+        }
+    }
+}
+
 static void take_report(struct gs_reports *reports, struct peer *peer, struct gs_slice message) {
     const struct gs_slice body = gs_map_get(message, "report");
+    const struct gs_region_report pair[] = {{.setup = gs_contents_of(&reports->setup)},
+                                            {.setup = gs_map_get(body, "setup")}};
     struct gs_buffer text = {0};
     struct gs_buffer value = {0};
     gs_json_object(&text, NULL);
     write_proofs(&reports->service->keyring, &peer->question, peer->report.region, &text);
     gs_json_end_object(&text);
-    if (text.failed == 0 && gs_json_parse((const char *)text.bytes, text.length, DEPTH_MAX, &value, NULL) == 0) {
+    if (gs_json_parse((const char *)text.bytes, text.length, DEPTH_MAX, &value, NULL) == 0) {
         const struct gs_slice own = gs_contents_of(&value);
         pthread_mutex_lock(&reports->lock);
         peer->report.lacks_our_key = lacks_any_key(gs_map_get(message, "keys"), gs_map_get(own, "keys"));
         peer->report.has_other_key = lacks_any_key(gs_map_get(own, "keys"), gs_map_get(message, "keys"));
         peer->report.has_other_revocations =
             gs_slice_compare(gs_map_get(own, "revoked"), gs_map_get(message, "revoked")) != 0;
+        peer->other_settings.length = 0;
+        compare_settings(pair, 2, NULL, &peer->other_settings);
         peer->report_us = peer->asked_us;
         gs_buffer_close(&peer->body);
         gs_buffer_append(&peer->body, body.bytes, body.length);
@@ -245,23 +325,6 @@ static void hear(void *context, const char *region, struct gs_slice body, struct
     gs_buffer_close(&value);
 }
 
-/* Appends the names of the settings in which `other` differs, unless `names` has them. */
-static void list_differences(struct gs_slice setup, struct gs_slice other, char *names, size_t size) {
-    const bool stores_differ = gs_slice_compare(gs_map_get(setup, "store"), gs_map_get(other, "store")) != 0;
-    if (stores_differ && strstr(names, "DATABASE_URL") == NULL) {
-        snprintf(names + strlen(names), size - strlen(names), "%sthe kind of DATABASE_URL",
-                 names[0] != '\0' ? ", " : "");
-    }
-    for (struct gs_items each = gs_items_of(gs_map_get(setup, "settings")); gs_items_next(&each);) {
-        const struct gs_slice theirs = gs_items_find(gs_map_get(other, "settings"), each.name);
-        char name[64];
-        snprintf(name, sizeof name, "%.*s", (int)each.name.length, (const char *)each.name.bytes);
-        if (theirs.length > 0 && gs_slice_compare(each.value, theirs) != 0 && strstr(names, name) == NULL) {
-            snprintf(names + strlen(names), size - strlen(names), "%s%s", names[0] != '\0' ? ", " : "", name);
-        }
-    }
-}
-
 /* /health needs no token, so a notice names no value. Each code has one notice, which names the first such region. */
 static uint32_t list_notices(void *context, struct gs_trouble *ret_notices, uint32_t max) {
     static const char *const codes[] = {"settings_differ", "token_keys_differ", "revocations_differ"};
@@ -272,23 +335,18 @@ static uint32_t list_notices(void *context, struct gs_trouble *ret_notices, uint
         for (const struct peer *peer = reports->peers; count < max && peer < reports->peers + GS_NODE_PEERS_SHOWN;
              peer++) {
             const struct gs_region_report *report = &peer->report;
-            char what[GS_TROUBLE_DETAIL_MAX] = "";
-            if (peer->body.length == 0 || now_us - peer->report_us > OUTDATED_US) {
-                continue;
-            }
-            if (kind == 0) {
-                list_differences(gs_contents_of(&reports->setup), gs_map_get(gs_contents_of(&peer->body), "setup"),
-                                 what, sizeof what);
-            } else if (kind == 1 ? report->lacks_our_key || report->has_other_key : report->has_other_revocations) {
-                snprintf(what, sizeof what, "%s",
-                         kind == 1 ? "the token keys, so a client that fails over can get 401" : "the revoked tokens");
-            }
-            if (what[0] != '\0') {
+            const struct gs_slice subjects[] = {
+                gs_contents_of(&peer->other_settings),
+                gs_characters_of(report->lacks_our_key || report->has_other_key
+                                     ? "the token keys, so a client that fails over can get 401"
+                                     : ""),
+                gs_characters_of(report->has_other_revocations ? "the revoked tokens" : "")};
+            if (subjects[kind].length > 0 && now_us - peer->report_us <= OUTDATED_US) {
                 struct gs_trouble *notice = &ret_notices[count++];
                 *notice = (struct gs_trouble){.harmless = true, .is_notice = true};
                 snprintf(notice->code, sizeof notice->code, "%s", codes[kind]);
                 memcpy(notice->region, report->region, sizeof notice->region);
-                DETAIL(notice, "%s differs from this region in %s", report->region, what);
+                DETAIL(notice, "%s differs from this region in %.*s", report->region, TEXT(subjects[kind]));
                 REMEDY(notice, "run globalstate doctor, which compares all regions");
                 break;
             }
@@ -315,8 +373,7 @@ uint32_t gs_reports_copy(struct gs_reports *reports, uint64_t refreshed_us, stru
     struct gs_buffer own = {0};
     gs_gateway_status(reports->service->gateway, &node);
     write_report(reports, NULL, &text);
-    bool is_whole =
-        text.failed == 0 && gs_json_parse((const char *)text.bytes, text.length, DEPTH_MAX, &own, NULL) == 0;
+    bool is_whole = gs_json_parse((const char *)text.bytes, text.length, DEPTH_MAX, &own, NULL) == 0;
     ret_reports[0] = (struct gs_region_report){.is_linked = true, .body = gs_contents_of(&own)};
     memcpy(ret_reports[0].region, reports->service->region, sizeof ret_reports[0].region);
     pthread_mutex_lock(&reports->lock);
@@ -332,7 +389,7 @@ uint32_t gs_reports_copy(struct gs_reports *reports, uint64_t refreshed_us, stru
     for (struct gs_region_report *report = ret_reports; report <= ret_reports + node.peer_count; report++) {
         if (report->body.length > 0) {
             report->body.bytes = gs_arena_copy(arena, report->body.bytes, report->body.length);
-            is_whole = is_whole && report->body.bytes != NULL;
+            report->setup = gs_map_get(report->body, "setup");
         }
     }
     pthread_mutex_unlock(&reports->lock);

@@ -12,6 +12,7 @@
 #include "node/store/sizes.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdlib.h>
 
 enum {
@@ -20,11 +21,12 @@ enum {
     HOUR_MS = 3600000,
     DAY_MS = 24 * HOUR_MS,
     HOURS = 25,
-    OBSERVED_MS_MIN = 600000, /* a shorter time gives no growth */
+    OBSERVED_MS_MIN = 600000,      /* a shorter time gives no growth */
+    FIRST_PAGES_BYTES = 128 << 10, /* a table's first rows allocate pages of all its indexes, which is no trend */
     TYPES_MAX = 64,
     /* Besides its own bytes, each change takes about this much in signatures, rows and indexes. */
     CHANGE_OVERHEAD_BYTES = 200,
-    /* In a smaller log, empty pages would dominate the ratio of the tables to the log. */
+    /* In a smaller log, empty pages or a write-ahead file would dominate the ratio of the tables to the log. */
     RATIO_BYTES_MIN = 4 << 20
 };
 
@@ -35,19 +37,27 @@ struct measurement {
     struct gs_sizes sizes;
 };
 
+/* The last type has an empty name, and stands for the internal types and those without a place. */
+struct type_use {
+    char name[GS_ID_BYTES_MAX + 1];
+    double weight, recent_weight; /* bytes with their overhead: in the sample, and in the analytics' last day */
+};
+
+/* A sample of the log, which later requests reuse for up to an hour. */
+struct sampled {
+    uint64_t at_ms;
+    struct gs_log_sample sample;
+    struct type_use types[TYPES_MAX + 1];
+};
+
 struct gs_storage {
     const char *url, *directory;
     const struct gs_retention *retention;
     uint64_t audit_ms;
     struct gs_background job;
-    pthread_mutex_t lock; /* guards the measurements, and is not held while measuring */
+    pthread_mutex_t lock; /* guards the following members, and is not held while measuring */
     struct measurement latest, hourly[HOURS];
-};
-
-/* The last type has an empty name, and stands for the internal types and those without a place. */
-struct type_use {
-    char name[GS_ID_BYTES_MAX + 1];
-    double weight, recent_weight; /* bytes with their overhead: in the sample, and in the analytics' last day */
+    struct sampled sampled;
 };
 
 struct survey {
@@ -83,9 +93,6 @@ static void step(void *context) {
 struct gs_storage *gs_storage_new(const struct gs_service_config *config) {
     static const struct gs_background_kind kind = {.step = step, .name = "sizes"};
     struct gs_storage *storage = calloc(1, sizeof *storage);
-    if (storage == NULL) {
-        return NULL;
-    }
     storage->url = config->database_url;
     storage->directory = config->data_directory;
     storage->retention = config->retention;
@@ -160,11 +167,30 @@ static double per_day(double bytes, uint64_t ms) {
     return ms < OBSERVED_MS_MIN ? -1 : bytes > 0 ? bytes * DAY_MS / (double)ms : 0;
 }
 
-/* Writes the size that data reaches if it keeps growing at `daily` for its retention, and returns it. */
-static double write_retained(double daily, uint64_t retention_ms, struct gs_buffer *out) {
+static double bytes_grown(const struct survey *survey, const struct gs_size *size) {
+    const struct gs_sizes *before = &survey->before.sizes;
+    double earlier = FIRST_PAGES_BYTES;
+    for (uint32_t i = 0; i < before->count; i++) {
+        earlier =
+            strcmp(before->items[i].name, size->name) == 0 ? fmax(earlier, (double)before->items[i].bytes) : earlier;
+    }
+    return strcmp(size->name, GS_SIZE_WRITE_AHEAD) != 0 ? fmax((double)size->bytes, FIRST_PAGES_BYTES) - earlier : 0;
+}
+
+static double growth_per_day(const struct survey *survey, enum gs_size_kind kind) {
+    double bytes = 0;
+    for (uint32_t i = 0; i < survey->now.sizes.count; i++) {
+        bytes += survey->now.sizes.items[i].kind == kind ? bytes_grown(survey, &survey->now.sizes.items[i]) : 0;
+    }
+    return per_day(bytes, survey->now.at_ms - survey->before.at_ms);
+}
+
+/* Writes the daily `growth`, and the size that `stored` bytes reach if `daily` bytes are added for its retention.
+ * Returns that size. */
+static double write_retained(double stored, double growth, double daily, uint64_t retention_ms, struct gs_buffer *out) {
     const bool is_bounded = retention_ms != GS_RETENTION_FOREVER;
-    const double bytes = is_bounded && daily >= 0 ? daily * (double)retention_ms / DAY_MS : -1;
-    write_estimate(out, "estimatedBytesPerDay", daily);
+    const double bytes = is_bounded && daily >= 0 ? fmax(stored, daily * (double)retention_ms / DAY_MS) : -1;
+    write_estimate(out, "estimatedBytesPerDay", growth);
     if (is_bounded) {
         gs_json_uint(out, "retentionSeconds", retention_ms / 1000);
     } else {
@@ -180,24 +206,35 @@ static int compare_types(const void *a, const void *b) {
     return (x < y) - (x > y);
 }
 
-/* Divides the history among the types. Returns the sum of their sizes at retention, or -1. */
+static uint64_t retention_of(const struct gs_storage *storage, const struct type_use *type) {
+    return storage->retention != NULL ? gs_retention_ms(storage->retention, gs_text_slice(type->name))
+                                      : GS_RETENTION_FOREVER;
+}
+
+/* Divides the history and its measured growth among the types. Returns the sum of their sizes at retention, or -1. */
 static double write_types(const struct gs_storage *storage, struct survey *survey, struct gs_buffer *out) {
     const struct gs_log_sample *sample = &survey->sample;
     const double scale = sample->sampled > 0 ? (double)sample->positions / (double)sample->sampled : 0;
     double log_bytes = 0;
+    double recent_bytes = 0;
     double retained = 0;
+    bool is_reused = false; /* retention frees space, so the measured growth is less than what is written */
     for (size_t i = 0; i <= TYPES_MAX; i++) { /* the sample can miss a few large events, which the analytics have */
         struct type_use *type = &survey->types[i];
-        const bool is_kept = storage->retention == NULL ||
-                             gs_retention_ms(storage->retention, gs_text_slice(type->name)) >= survey->observed_ms;
+        const bool is_kept = retention_of(storage, type) >= survey->observed_ms;
         type->weight *= scale;
         if (is_kept && sample->sampled < sample->positions && type->recent_weight > type->weight) {
             type->weight = type->recent_weight;
         }
         log_bytes += type->weight;
+        recent_bytes += type->recent_weight;
+        is_reused |= type->recent_weight > 0 && 2 * type->weight * (double)survey->observed_ms >
+                                                    type->recent_weight * (double)retention_of(storage, type);
     }
-    const double ratio =
-        log_bytes >= RATIO_BYTES_MIN ? (double)sum_kind(&survey->now.sizes, GS_SIZE_HISTORY) / log_bytes : 1;
+    const double stored = (double)sum_kind(&survey->now.sizes, GS_SIZE_HISTORY);
+    const double ratio = fmin(log_bytes, stored) >= RATIO_BYTES_MIN ? stored / log_bytes : 1;
+    const double written = per_day(recent_bytes * ratio, survey->observed_ms);
+    const double grown = fmin(written, growth_per_day(survey, GS_SIZE_HISTORY));
     qsort(survey->types, TYPES_MAX + 1, sizeof survey->types[0], compare_types);
     gs_json_array(out, "types");
     for (const struct type_use *type = survey->types; type <= survey->types + TYPES_MAX; type++) {
@@ -205,11 +242,10 @@ static double write_types(const struct gs_storage *storage, struct survey *surve
             gs_json_object(out, NULL);
             gs_json_text(out, "aggregateType", type->name[0] != '\0' ? type->name : NULL);
             write_estimate(out, "estimatedBytes", type->weight * ratio);
-            const double bytes = write_retained(per_day(type->recent_weight * ratio, survey->observed_ms),
-                                                storage->retention != NULL
-                                                    ? gs_retention_ms(storage->retention, gs_text_slice(type->name))
-                                                    : GS_RETENTION_FOREVER,
-                                                out);
+            const double share = grown < 0 ? 1 : type->recent_weight / fmax(recent_bytes, 1);
+            const double bytes =
+                write_retained(type->weight * ratio, grown * share, (is_reused && grown >= 0 ? written : grown) * share,
+                               retention_of(storage, type), out);
             retained = retained < 0 || bytes < 0 ? -1 : retained + bytes;
             gs_json_end_object(out);
         }
@@ -219,14 +255,10 @@ static double write_types(const struct gs_storage *storage, struct survey *surve
 }
 
 static void write_tables(const struct survey *survey, struct gs_buffer *out) {
-    const struct gs_sizes *before = &survey->before.sizes;
     gs_json_array(out, "tables");
     for (uint32_t i = 0; i < survey->now.sizes.count; i++) {
         const struct gs_size *size = &survey->now.sizes.items[i];
-        double grown = (double)size->bytes;
-        for (uint32_t j = 0; j < before->count; j++) {
-            grown -= strcmp(before->items[j].name, size->name) == 0 ? (double)before->items[j].bytes : 0;
-        }
+        const double grown = bytes_grown(survey, size);
         gs_json_object(out, NULL);
         gs_json_text(out, "name", size->name);
         gs_json_bool(out, "file", size->is_file);
@@ -247,23 +279,23 @@ static int compare_large(const void *a, const void *b) {
 static void write_survey(const struct gs_request *request, struct survey *survey, struct gs_buffer *out) {
     const struct gs_storage *storage = request->service->storage;
     const struct gs_sizes *sizes = &survey->now.sizes;
+    const uint64_t history = sum_kind(sizes, GS_SIZE_HISTORY);
     const uint64_t audit = sum_kind(sizes, GS_SIZE_AUDIT);
     const uint64_t rest = sum_kind(sizes, GS_SIZE_STATES) + sum_kind(sizes, GS_SIZE_OTHER);
     gs_json_object(out, NULL);
-    gs_json_uint(out, "bytes", sum_kind(sizes, GS_SIZE_HISTORY) + audit + rest);
+    gs_json_uint(out, "bytes", history + audit + rest);
     const double history_retained = write_types(storage, survey, out);
     gs_json_object(out, "audit");
     gs_json_uint(out, "bytes", audit);
+    const double audit_daily = growth_per_day(survey, GS_SIZE_AUDIT);
     const double audit_retained =
-        write_retained(per_day((double)audit - (double)sum_kind(&survey->before.sizes, GS_SIZE_AUDIT),
-                               survey->now.at_ms - survey->before.at_ms),
+        write_retained((double)audit, audit_daily, audit_daily,
                        storage->audit_ms != 0 ? storage->audit_ms : GS_RETENTION_FOREVER, out);
     gs_json_end_object(out);
     write_estimate(out, "estimatedBytesAtRetention",
                    history_retained < 0 || audit_retained < 0
                        ? -1
-                       : history_retained + (audit_retained > (double)audit ? audit_retained : (double)audit) +
-                             (double)rest);
+                       : fmax(history_retained, (double)history) + audit_retained + (double)rest);
     write_tables(survey, out);
     qsort(survey->largest->items, GS_LARGEST_MAX, sizeof survey->largest->items[0], compare_large);
     gs_json_array(out, "largest");
@@ -288,6 +320,27 @@ static void find_baseline(struct gs_storage *storage, struct survey *survey) {
     pthread_mutex_unlock(&storage->lock);
 }
 
+static int sample_log(struct gs_storage *storage, struct survey *survey, struct gs_history_reader *reader) {
+    pthread_mutex_lock(&storage->lock);
+    const struct sampled earlier =
+        survey->now.at_ms - storage->sampled.at_ms < HOUR_MS ? storage->sampled : (struct sampled){};
+    pthread_mutex_unlock(&storage->lock);
+    survey->sample = (struct gs_log_sample){.visit = add_sampled, .context = survey};
+    const int error = gs_log_sample(reader, &earlier.sample, &survey->sample);
+    for (size_t i = 0; survey->sample.is_reused && i <= TYPES_MAX; i++) {
+        if (earlier.types[i].weight > 0) {
+            find_type(survey, gs_text_slice(earlier.types[i].name))->weight += earlier.types[i].weight;
+        }
+    }
+    if (error == 0 && !survey->sample.is_reused) {
+        pthread_mutex_lock(&storage->lock);
+        storage->sampled = (struct sampled){.at_ms = survey->now.at_ms, .sample = survey->sample};
+        memcpy(storage->sampled.types, survey->types, sizeof survey->types);
+        pthread_mutex_unlock(&storage->lock);
+    }
+    return error;
+}
+
 static int respond(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_service *service = request->service;
     struct gs_history_pool *pool = gs_gateway_history(service->gateway);
@@ -301,10 +354,9 @@ static int respond(struct gs_request *request, struct gs_response *response, str
     find_baseline(service->storage, survey);
     survey->observed_ms = gs_insight_visit_types(gs_insight_feed_lock(feed), gs_wall_ms(), add_recent, survey);
     gs_insight_feed_unlock(feed);
-    survey->sample = (struct gs_log_sample){.visit = add_sampled, .context = survey};
     int error = gs_history_borrow_early(pool, &reader);
     if (error == 0) {
-        error = gs_log_sample(reader, &survey->sample);
+        error = sample_log(service->storage, survey, reader);
         gs_history_return(pool, reader);
     }
     if (error != 0) {
@@ -318,9 +370,7 @@ static int respond(struct gs_request *request, struct gs_response *response, str
 static int take_largest(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct survey *survey = gs_step_state(request, sizeof *survey, NULL);
     (void)response;
-    if (survey == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    (void)fault;
     survey->largest = gs_step_result(request)->result.list.largest;
     return gs_await_disk(request, respond);
 }

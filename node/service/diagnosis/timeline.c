@@ -5,9 +5,11 @@
 #include "node/service/diagnosis/timing.h"
 #include "node/service/handlers.h"
 #include "node/service/route.h"
+#include "node/store/thread/longest_commit.h"
 
 #include <globalstate/json_document.h>
 
+#include <math.h>
 #include <stdlib.h>
 
 enum { STEP_MS = 10000, SAMPLES = 361, PARTIAL_MS_MIN = 2000 };
@@ -15,18 +17,20 @@ enum { STEP_MS = 10000, SAMPLES = 361, PARTIAL_MS_MIN = 2000 };
 enum counter { REQUESTS, REJECTED, FAILED, LOCAL_EVENTS, REMOTE_EVENTS, COUNTERS };
 enum latency { READS, WRITES, COMMITS, LATENCIES };
 
-/* Everything but `lag_events` is a total since the start. */
+/* Everything but `lag_events` and `longest_us` is a total since the start. */
 struct sample {
     uint64_t mono_ms, lag_events;
     uint64_t counters[COUNTERS];
     uint64_t latencies[LATENCIES][GS_DURATION_BOUNDS + 1];
+    uint64_t longest_us[LATENCIES]; /* since the previous sample */
     uint64_t waits_us[GS_TIMING_COUNT];
 };
 
 struct gs_timeline {
     const struct gs_service *service;
     struct gs_background job;
-    pthread_mutex_t lock; /* guards the remaining members */
+    atomic_ullong longest_us[GS_METRIC_ROUTES]; /* by route, since the last sample */
+    pthread_mutex_t lock;                       /* guards the remaining members */
     uint64_t count;
     struct sample samples[SAMPLES]; /* a ring */
 };
@@ -55,15 +59,34 @@ static void add_route(const struct gs_route *route, const struct gs_route_metric
     }
 }
 
-static void take_sample(const struct gs_service *service, const struct gs_node_status *node, struct sample *sample) {
+void gs_timeline_count(struct gs_timeline *timeline, const struct gs_route *route, uint64_t duration_us) {
+    atomic_ullong *longest_us = &timeline->longest_us[route - gs_routes];
+    unsigned long long seen = *longest_us;
+    while (duration_us > seen && !atomic_compare_exchange_weak(longest_us, &seen, duration_us)) {
+    }
+}
+
+static void add_longest(struct sample *sample, enum latency latency, uint64_t us) {
+    if (latency != LATENCIES && us > sample->longest_us[latency]) {
+        sample->longest_us[latency] = us;
+    }
+}
+
+static void take_sample(struct gs_timeline *timeline, const struct gs_node_status *node, bool ends_interval,
+                        struct sample *sample) {
+    const struct gs_service *service = timeline->service;
     *sample = (struct sample){
         .mono_ms = gs_mono_ms(),
         .counters = {[LOCAL_EVENTS] = node->core.events_local, [REMOTE_EVENTS] = node->core.events_remote}};
     memcpy(sample->latencies[COMMITS], node->commits.counts, sizeof node->commits.counts);
+    add_longest(sample, COMMITS, ends_interval ? atomic_exchange(&gs_longest_commit_us, 0) : gs_longest_commit_us);
     gs_timings_read(service->timings, sample->waits_us);
     for (size_t i = 0; i < gs_route_count; i++) {
         if (gs_route_serves_game(&gs_routes[i])) {
             add_route(&gs_routes[i], &service->metrics.routes[i], sample);
+            atomic_ullong *longest_us = &timeline->longest_us[i];
+            add_longest(sample, latency_of(&gs_routes[i]),
+                        ends_interval ? atomic_exchange(longest_us, 0) : *longest_us);
         }
     }
     for (uint32_t i = 0; i < node->peer_count; i++) {
@@ -76,7 +99,7 @@ static void step(void *context) {
     struct gs_node_status node;
     gs_gateway_status(timeline->service->gateway, &node);
     pthread_mutex_lock(&timeline->lock);
-    take_sample(timeline->service, &node, &timeline->samples[timeline->count++ % SAMPLES]);
+    take_sample(timeline, &node, true, &timeline->samples[timeline->count++ % SAMPLES]);
     pthread_mutex_unlock(&timeline->lock);
     gs_background_request(&timeline->job, STEP_MS);
 }
@@ -84,9 +107,6 @@ static void step(void *context) {
 struct gs_timeline *gs_timeline_new(const struct gs_service *service) {
     static const struct gs_background_kind kind = {.step = step, .name = "timeline"};
     struct gs_timeline *timeline = calloc(1, sizeof *timeline);
-    if (timeline == NULL) {
-        return NULL;
-    }
     timeline->service = service;
     timeline->samples[timeline->count++].mono_ms = gs_mono_ms();
     pthread_mutex_init(&timeline->lock, NULL);
@@ -110,21 +130,25 @@ static uint64_t growth(uint64_t before, uint64_t after) {
     return after >= before ? after - before : 0;
 }
 
-/* Interpolates within a bucket, and writes null if the interval has no durations. */
-static void write_quantile(const char *name, const uint64_t *before, const uint64_t *after, double part,
-                           struct gs_buffer *out) {
+/* Interpolates within a bucket, up to the longest duration. Writes null if the interval has no durations. */
+static void write_quantile(const char *name, const struct sample *first, const struct sample *last,
+                           enum latency latency, double part, struct gs_buffer *out) {
+    const uint64_t *before = first->latencies[latency];
+    const uint64_t *after = last->latencies[latency];
+    const double longest_us = (double)last->longest_us[latency];
     double rank = 0;
     for (size_t i = 0; i <= GS_DURATION_BOUNDS; i++) {
         rank += part * (double)growth(before[i], after[i]);
     }
-    if (rank <= 0) {
+    if (rank <= 0 || longest_us <= 0) {
         gs_json_null(out, name);
         return;
     }
     double us = 0;
-    for (size_t i = 0; i < GS_DURATION_BOUNDS && rank > 0; i++) {
+    for (size_t i = 0; i <= GS_DURATION_BOUNDS && rank > 0; i++) {
         const double count = (double)growth(before[i], after[i]);
-        us += (gs_duration_bounds_us[i] - us) * (rank < count ? rank / count : 1);
+        const double bound_us = i < GS_DURATION_BOUNDS ? fmin(gs_duration_bounds_us[i], longest_us) : longest_us;
+        us += (bound_us - us) * (rank < count ? rank / count : 1);
         rank -= count;
     }
     gs_json_decimal(out, name, us / 1000, 2);
@@ -141,11 +165,11 @@ static void write_interval(const struct sample *before, const struct sample *aft
         gs_json_uint(out, counters[i], growth(before->counters[i], after->counters[i]));
     }
     gs_json_uint(out, "lagEvents", after->lag_events);
-    write_quantile("readP50", before->latencies[READS], after->latencies[READS], 0.5, out);
-    write_quantile("readP99", before->latencies[READS], after->latencies[READS], 0.99, out);
-    write_quantile("writeP50", before->latencies[WRITES], after->latencies[WRITES], 0.5, out);
-    write_quantile("writeP99", before->latencies[WRITES], after->latencies[WRITES], 0.99, out);
-    write_quantile("commitP99", before->latencies[COMMITS], after->latencies[COMMITS], 0.99, out);
+    write_quantile("readP50", before, after, READS, 0.5, out);
+    write_quantile("readP99", before, after, READS, 0.99, out);
+    write_quantile("writeP50", before, after, WRITES, 0.5, out);
+    write_quantile("writeP99", before, after, WRITES, 0.99, out);
+    write_quantile("commitP99", before, after, COMMITS, 0.99, out);
     for (int kind = 0; kind < GS_TIMING_COUNT; kind++) {
         waits_us[kind] = growth(before->waits_us[kind], after->waits_us[kind]);
     }
@@ -163,11 +187,14 @@ int gs_handle_get_load_analytics(struct gs_request *request, struct gs_response 
     gs_json_object(out, NULL);
     gs_json_array(out, "intervals");
     pthread_mutex_lock(&timeline->lock);
-    take_sample(request->service, &node, &now);
+    take_sample(timeline, &node, false, &now);
     const uint64_t wall_ms = gs_machine_ms();
     uint64_t end = timeline->count;
     if (end > 1 && now.mono_ms - timeline->samples[(end - 1) % SAMPLES].mono_ms < PARTIAL_MS_MIN) {
         end--; /* the rates of a very short interval would be noise */
+        for (enum latency latency = 0; latency < LATENCIES; latency++) {
+            add_longest(&now, latency, timeline->samples[end % SAMPLES].longest_us[latency]);
+        }
     }
     for (uint64_t i = timeline->count > SAMPLES ? timeline->count - SAMPLES : 0; i < end; i++) {
         const struct sample *after = i + 1 < end ? &timeline->samples[(i + 1) % SAMPLES] : &now;

@@ -58,13 +58,11 @@ static void close_usage(void *tally, struct gs_memory *memory) {
 struct gs_timings *gs_timings_new(void) {
     static const struct gs_tally_kind kind = {.size = sizeof(struct usage), .merge = merge_usage, .close = close_usage};
     struct gs_timings *timings = calloc(1, sizeof *timings);
-    if (timings != NULL) {
-        randombytes_buf(timings->secret, sizeof timings->secret);
-        pthread_mutex_init(&timings->lock, NULL);
-        gs_windows_open(&timings->usage, &kind, NULL);
-        for (size_t i = 0; i < gs_route_count; i++) {
-            timings->is_counted[i] = gs_route_serves_game(&gs_routes[i]);
-        }
+    randombytes_buf(timings->secret, sizeof timings->secret);
+    pthread_mutex_init(&timings->lock, NULL);
+    gs_windows_open(&timings->usage, &kind, NULL);
+    for (size_t i = 0; i < gs_route_count; i++) {
+        timings->is_counted[i] = gs_route_serves_game(&gs_routes[i]);
     }
     return timings;
 }
@@ -237,9 +235,6 @@ int gs_handle_get_request_analytics(struct gs_request *request, struct gs_respon
     struct usage usage = {0};
     struct slow_request *slow = gs_arena_alloc(&request->arena, sizeof timings->slow);
     const uint64_t now_ms = gs_wall_ms();
-    if (slow == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     pthread_mutex_lock(&timings->lock);
     memcpy(slow, timings->slow, sizeof timings->slow);
     gs_windows_advance(&timings->usage, now_ms);

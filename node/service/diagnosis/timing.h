@@ -7,7 +7,6 @@
 
 struct gs_timings;
 
-/* Returns NULL when out of memory. */
 struct gs_timings *gs_timings_new(void);
 void gs_timings_free(struct gs_timings *timings);
 

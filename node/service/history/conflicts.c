@@ -120,11 +120,9 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
     struct page *page = request->state;
     struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
     (void)response;
+    (void)fault;
     gs_command_free(page->command);
     page->command = command;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.conflicts.type = page->type; /* in the request's arena, which outlives the command */
     command->request.conflicts.id = page->id;
     command->request.conflicts.before = page->last != 0 ? page->last : page->before;
@@ -157,9 +155,6 @@ static int answer(struct gs_request *request, struct page *page, struct gs_respo
 
 int gs_handle_list_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page *page = gs_step_state(request, sizeof *page, close_page);
-    if (page == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     page->type = gs_query_text(request, "type");
     return answer(request, page, response, fault);
 }
@@ -183,9 +178,6 @@ static int explain_empty_list(struct gs_request *request, struct gs_response *re
 
 int gs_handle_get_state_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page *page = gs_step_state(request, sizeof *page, close_page);
-    if (page == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = gs_request_aggregate(request, &page->type, &page->id, fault);
     gs_step_push(request, explain_empty_list);
     return error != 0 ? error : answer(request, page, response, fault);

@@ -8,6 +8,7 @@
 #include "node/service/history/rollback_set.h"
 #include "node/service/history/rollback_show.h"
 #include "node/service/request/members.h"
+#include "node/service/state/writing.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -35,13 +36,13 @@ static int read_kept_types(struct gs_slice value, struct gs_arena *arena, struct
                               GS_CONSEQUENCES_KEPT_TYPES_MAX);
     }
     struct gs_slice *types = error == 0 ? gs_arena_alloc(arena, (goal->kept_type_count + 1) * sizeof *types) : NULL;
-    for (uint32_t i = 0; types != NULL && error == 0 && i < goal->kept_type_count; i++) {
+    for (uint32_t i = 0; error == 0 && i < goal->kept_type_count; i++) {
         char index[16];
         (void)snprintf(index, sizeof index, "%u", (unsigned)i);
         error = gs_member_name(gs_skip_value(&reader), "/keep", index, &types[i], problem);
     }
     goal->kept_types = types;
-    return error == 0 && types == NULL ? GS_ENOMEM : error;
+    return error;
 }
 
 int gs_consequences_read_options(struct gs_slice body, struct gs_arena *arena, struct gs_consequences_goal *goal,
@@ -61,7 +62,6 @@ static void write_path(const struct gs_path *path, struct gs_buffer *out) {
     struct gs_buffer text = {0};
     gs_path_write(path, &text);
     gs_json_slice(out, "path", gs_slice_make(text.bytes, text.length));
-    out->failed = text.failed != 0 ? text.failed : out->failed;
     gs_buffer_close(&text);
 }
 
@@ -111,11 +111,8 @@ static int compare_types(const void *a, const void *b) {
     return gs_slice_compare(((const struct type_count *)a)->type, ((const struct type_count *)b)->type);
 }
 
-static int write_types(const struct gs_consequences *found, struct gs_buffer *out) {
+static void write_types(const struct gs_consequences *found, struct gs_buffer *out) {
     struct type_count *all = calloc(found->dependent_count + (size_t)1, sizeof *all);
-    if (all == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < found->dependent_count; i++) {
         all[i] = (struct type_count){found->dependents[i].event_type, found->dependents[i].kept_because != NULL};
     }
@@ -134,7 +131,6 @@ static int write_types(const struct gs_consequences *found, struct gs_buffer *ou
     }
     gs_json_end_array(out);
     free(all);
-    return 0;
 }
 
 static void write_shortfalls(const struct gs_shortfall *each, struct gs_buffer *out) {
@@ -208,11 +204,11 @@ static void write_unmatched(const struct gs_consequences *found, const struct gs
 
 /* The list of places has at most `place_limit` items, and each other list at most `limit`. `failure` is NULL, or says
  * why the search ended early. */
-static int write_consequences(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
-                              const struct gs_past *past, uint32_t limit, uint32_t place_limit, const char *failure,
-                              struct gs_buffer *out) {
+static void write_consequences(const struct gs_consequences *found, const struct gs_consequences_goal *goal,
+                               const struct gs_past *past, uint32_t limit, uint32_t place_limit, const char *failure,
+                               struct gs_buffer *out) {
     gs_json_object(out, NULL);
-    const int error = write_types(found, out);
+    write_types(found, out);
     if (found->shortfalls != NULL) {
         write_shortfalls(found->shortfalls, out);
     }
@@ -247,7 +243,6 @@ static int write_consequences(const struct gs_consequences *found, const struct 
         gs_json_format(out, "incomplete", "each list shows only its first %u items", (unsigned)limit);
     }
     gs_json_end_object(out);
-    return error != 0 ? error : out->failed;
 }
 
 int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goal goal, struct gs_consequences *found,
@@ -255,19 +250,28 @@ int gs_consequences_trace(const struct gs_past *past, struct gs_consequences_goa
     struct gs_problem failure = {0};
     goal.events_max = ROLLBACK_EVENTS_MAX;
     const int error = gs_consequence_search(NULL, past, goal, found, goal.follows ? problem : &failure);
-    if (error == GS_ENOMEM || (error != 0 && goal.follows) || out == NULL) {
+    if ((error != 0 && goal.follows) || out == NULL) {
         return error;
     }
     const char *why = error == 0 ? NULL : failure.code == error ? failure.detail : gs_error_message(error);
     out->length = 0;
-    return write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, GS_ROLLBACK_NAMED_MAX, why, out);
+    write_consequences(found, &goal, past, GS_ROLLBACK_NAMED_MAX, GS_ROLLBACK_NAMED_MAX, why, out);
+    return 0;
+}
+
+uint64_t gs_consequences_digest(const struct gs_consequences *found, const struct gs_past *past) {
+    struct gs_buffer fact = {};
+    gs_buffer_printf(&fact, "%u %u %u", found->broken_rule_count, found->timer_count, found->place_count);
+    uint64_t digest = gs_preview_hash(&fact);
+    for (uint32_t i = 0; i < found->dependent_count; i++) {
+        write_dependent(&found->dependents[i], past, &fact);
+        digest += gs_preview_hash(&fact);
+    }
+    return digest;
 }
 
 int gs_consequences_extend(struct gs_consequences *found, struct gs_rollback_goal *goal, struct gs_problem *problem) {
     struct gs_rollback_event *events = gs_arena_alloc(&found->arena, GS_ROLLBACK_NAMED_MAX * sizeof *events);
-    if (events == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < goal->event_count; i++) {
         events[i] = goal->events[i];
     }
@@ -288,14 +292,15 @@ int gs_consequences_extend(struct gs_consequences *found, struct gs_rollback_goa
 }
 
 int gs_consequences_write_rules(const struct gs_past *past, const struct gs_read_key *key,
-                                const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+                                const struct gs_rollback_plan *plan, uint64_t *digest, struct gs_buffer *out) {
     struct gs_arena arena = {0};
     struct gs_violations violations = {.arena = &arena};
     const struct gs_schema *schema = NULL;
     int error = gs_past_read_schema(past, key->aggregate_type, NULL, &arena, &schema, &(struct gs_problem){0});
     if (error == 0 && schema != NULL) {
-        error = gs_rollback_compare_rules(schema, plan->before, plan->target, &violations);
+        gs_rollback_compare_rules(schema, plan->before, plan->target, &violations);
     }
+    *digest += violations.count;
     if (error == 0 && violations.count > 0) {
         gs_json_array(out, "brokenRules");
         for (uint32_t i = 0; i < violations.count; i++) {
@@ -350,7 +355,7 @@ static int read_events(struct gs_slice value, struct gs_arena *arena, struct inq
                                   "must be an eventId, or a positive number after the first item");
         }
     }
-    return inquiry->events != NULL ? 0 : GS_ENOMEM;
+    return 0;
 }
 
 /* Disk step. */
@@ -367,8 +372,9 @@ static int search(struct gs_request *request, struct gs_response *response, stru
     if (error == 0 || error == GS_ETOOBIG) {
         const char *failure = error != 0 ? fault->problem.detail : NULL;
         response->status = 200;
-        error = write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX,
-                                   inquiry->wants_all_places ? UINT32_MAX : PLACES_MAX, failure, &response->body);
+        write_consequences(&found, &inquiry->goal, &look.past, UINT32_MAX,
+                           inquiry->wants_all_places ? UINT32_MAX : PLACES_MAX, failure, &response->body);
+        error = 0;
         fault->problem = (struct gs_problem){0};
     }
     gs_consequences_close(&found);
@@ -384,9 +390,6 @@ int gs_handle_find_rollback_consequences(struct gs_request *request, struct gs_r
     struct gs_slice body = {0};
     struct inquiry *inquiry = gs_step_state(request, sizeof *inquiry, NULL);
     (void)response;
-    if (inquiry == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     inquiry->goal.events_max = GS_CONSEQUENCES_EVENTS_MAX;
     int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
     error = error != 0 ? error : gs_members_read(body, "", names, 5, members, &fault->problem);

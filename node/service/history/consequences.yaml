@@ -47,7 +47,10 @@ KeptEventTypes:
   description: The types of events that stay in effect even if they are dependent.
 Consequences:
   type: object
-  description: What follows from canceling the events. The API reference of the manual defines dependent events.
+  description: >-
+    What follows from canceling the events. The manual's page on rollbacks defines dependent events. If concurrent
+    writes have together broken a bound, each one that counted on the canceled events and would break it is dependent.
+    An event that depends only on what an unrelated rollback has canceled is not.
   additionalProperties: false
   required: [dependentTypes, dependents, brokenRules, pendingTimers, overwrites, otherPlayers, caveat]
   properties:
@@ -145,7 +148,11 @@ DependentEvent:
     keptBecause:
       type: string
       enum: [migration, once, keep, erased, cross_shard, gone, too_large]
-      description: Why `follow` leaves the event in effect.
+      description: >-
+        Why `follow` leaves the event in effect. With `keep`, you listed its type, and with `migration`, it is part of a
+        migration. With `once`, it has a `once` name, and neither a player nor a timer wrote it. The other values
+        concern another aggregate that it changed, which is now in another shard (`cross_shard`), is `erased`, has no
+        history from that event on (`gone`), or has it too far back (`too_large`).
     changes:
       type: array
       items:

@@ -77,9 +77,6 @@ static int begin_response(struct gs_request *request, struct gs_response *respon
 
 static int await_record(struct gs_request *request, gs_step_fn next) {
     char *id = gs_arena_alloc(&request->arena, GS_ERASURE_ID_SIZE);
-    if (id == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     return gs_await_view(request, gs_text_slice(GS_ERASURE_TYPE),
                          gs_erasure_id(request->target.segments[1], request->target.segments[2], id), NULL, next);
 }
@@ -120,7 +117,7 @@ static int after_erasing(struct gs_request *request, struct gs_response *respons
 static int write_erasure(struct gs_request *request, struct gs_response *, struct gs_fault *) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
-    (void)gs_erasure_write(request->state, &command->arena, write);
+    gs_erasure_write(request->state, &command->arena, write);
     command->request.write.writes = write;
     command->request.write.count = 1;
     return gs_await_write(request, command, after_erasing);
@@ -297,9 +294,7 @@ static int ask_page(struct gs_request *request, struct gs_response *response, st
     const struct listing *listing = request->state;
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    (void)fault;
     command->request.list.type = gs_text_slice(GS_ERASURE_TYPE);
     command->request.list.after = listing->last;
     command->request.list.limit = LIST_PAGE;
@@ -308,9 +303,6 @@ static int ask_page(struct gs_request *request, struct gs_response *response, st
 
 int gs_handle_list_erasures(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = gs_step_state(request, sizeof *listing, NULL);
-    if (listing == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     listing->last = gs_query_text(request, "cursor");
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");

@@ -16,7 +16,7 @@
 #include "node/history/index_check.h"
 #include "node/history/locate.h"
 #include "node/model/render/render.h"
-#include "node/service/access/audit_erased.h"
+#include "node/service/access/audit_filter.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -115,21 +115,6 @@ static int write_events(const struct gs_request *request, const struct gs_past *
     return error;
 }
 
-/* Consumes `name` at the start of `path`. In audit entries from before release 0.4, ':' may be percent-encoded. */
-static bool skip_name(struct gs_slice *path, struct gs_slice name) {
-    size_t at = 0;
-    for (size_t i = 0; i < name.length; i++) {
-        bool is_encoded = name.bytes[i] == ':' && path->length - at >= 3 &&
-                          gs_slice_is_nocase(gs_slice_make(path->bytes + at, 3), "%3a");
-        if (!is_encoded && (at == path->length || path->bytes[at] != name.bytes[i])) {
-            return false;
-        }
-        at += is_encoded ? 3 : 1;
-    }
-    *path = gs_slice_make(path->bytes + at, path->length - at);
-    return true;
-}
-
 static int write_audit(const struct gs_request *request, int list, const char *route, struct gs_buffer *out) {
     struct exporting *exporting = request->state;
     char path[sizeof "/events/" + (size_t)2 * GS_ID_BYTES_MAX + 1];
@@ -146,16 +131,12 @@ static int write_audit(const struct gs_request *request, int list, const char *r
         return 0;
     }
     struct gs_buffer entries = {0};
-    int error = gs_audit_query_redacted(request->service, &query, &entries, &exporting->lists[list].at);
-    error = error != 0 ? error : entries.failed;
+    int error = gs_audit_query_covered(request->service, request->principal, &query, false, &entries,
+                                       &exporting->lists[list].at);
     exporting->lists[list].ended = exporting->lists[list].at == 0;
     struct gs_json_walk walk = gs_json_walk_into(gs_slice_make(entries.bytes, error == 0 ? entries.length : 0));
     while (gs_json_walk_next(&walk)) {
-        struct gs_slice entry = gs_json_walk_value(&walk);
-        struct gs_slice target = gs_json_string(gs_json_member(entry, "target"));
-        if (skip_name(&target, gs_text_slice(path)) && (target.length == 0 || target.bytes[0] == '/')) {
-            gs_json_raw(out, NULL, entry);
-        }
+        gs_json_raw(out, NULL, gs_json_walk_value(&walk));
     }
     gs_buffer_close(&entries);
     return error;
@@ -223,6 +204,7 @@ static int take_violations(struct gs_request *request, struct gs_response *respo
 }
 
 static int ask_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     const struct exporting *exporting = request->state;
     if (exporting->violations_ended || exporting->violations_scanned >= VIOLATIONS_SCANNED_MAX ||
         response->body.length > EVENT_BYTES_MAX) {
@@ -230,9 +212,6 @@ static int ask_violations(struct gs_request *request, struct gs_response *respon
         return gs_await_look(request, read_disk);
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
     command->request.list.after = exporting->violation;
     command->request.list.limit = VIOLATIONS_AT_ONCE;
@@ -265,12 +244,10 @@ static int ask_conflicts(struct gs_request *request, struct gs_response *respons
         return end_conflicts(request, response, fault);
     }
     struct gs_command *command = gs_step_command(request, GS_COMMAND_CONFLICTS);
-    if (command != NULL) {
-        command->request.conflicts = (struct gs_conflicts_request){.type = exporting->type,
-                                                                   .id = exporting->id,
-                                                                   .before = exporting->lists[CONFLICTS].at,
-                                                                   .limit = GS_LEDGER_PAGE_MAX};
-    }
+    command->request.conflicts = (struct gs_conflicts_request){.type = exporting->type,
+                                                               .id = exporting->id,
+                                                               .before = exporting->lists[CONFLICTS].at,
+                                                               .limit = GS_LEDGER_PAGE_MAX};
     return gs_await_success(request, command, take_conflicts);
 }
 
@@ -285,14 +262,11 @@ static int write_state(struct gs_request *request, struct gs_response *response,
     gs_json_uint(&response->body, "version", view->version);
     gs_json_raw(&response->body, "state", view->exists ? gs_json_member(view->json, "state") : (struct gs_slice){0});
     const struct gs_timers_request own = {.type = exporting->type, .id = exporting->id};
-    return gs_await_timer_export(request, own, ask_conflicts, fault);
+    return gs_await_timer_export(request, own, ask_conflicts);
 }
 
 int gs_handle_export_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct exporting *exporting = gs_step_state(request, sizeof *exporting, NULL);
-    if (exporting == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = gs_request_aggregate(request, &exporting->type, &exporting->id, fault);
     if (error != 0) {
         return error;

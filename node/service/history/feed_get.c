@@ -52,7 +52,6 @@ static int write_page_events(struct gs_feed_follow *follow, struct gs_buffer *ou
     gs_buffer_byte(&cursors.json, ']');
     follow->feed.after_event = NULL;
     follow->feed.context = NULL;
-    error = error == 0 ? cursors.json.failed : error;
     if (error == 0 && wanted) {
         gs_json_raw(out, "cursors", gs_slice_make(cursors.json.bytes, cursors.json.length));
     }
@@ -72,7 +71,6 @@ static int write_page(struct gs_feed_follow *follow, struct gs_buffer *out, stru
         gs_json_bool(out, "undone", true);
     }
     gs_json_end_object(out);
-    error = error == 0 ? cursor.failed : error;
     gs_buffer_close(&cursor);
     return error != 0 && fault->problem.code == 0 ? gs_fault_set(fault, error) : error;
 }
@@ -122,7 +120,6 @@ static int write_events(struct gs_feed_follow *follow, struct gs_buffer *text, s
             gs_feed_follow_write_cursor(follow, &cursor);
             gs_event_stream_add(text, gs_slice_make(cursor.bytes, cursor.length), "",
                                 gs_slice_make(event->bytes, event->length));
-            error = cursor.failed;
         }
     }
     gs_buffer_close(&cursor);
@@ -174,9 +171,6 @@ static void close_reader(void *state) {
 
 int gs_handle_get_feed(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct feed_reader *reader = gs_step_state(request, sizeof *reader, close_reader);
-    if (reader == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     struct gs_slice last = gs_event_stream_last(request);
     bool streams = gs_event_stream_is_wanted(request);
     bool resumes = streams && last.length > 0;

@@ -53,6 +53,7 @@
         schema: {type: string}
       - *actor
       - *eventType
+      - {name: ops, in: query, description: "If `false`, each event's `ops` is empty.", schema: {type: string, enum: ["true", "false"]}}
       - name: order
         in: query
         description: "The sort order: `asc` for oldest first, or `desc` for newest first."
@@ -107,7 +108,9 @@ Signature:
   type: string
   description: >-
     The result of verifying the origin's signature on the log batch that contains the event. The signature is verified
-    when the event is read.
+    when the event is read from the log. In PostgreSQL's compact layout, a page of history reads most older events from
+    their rows in `event_store`. Their signature was verified when the region stored them, and `globalstate verify`
+    compares those rows with the log.
   enum: [valid, invalid, unknown_key]
 StateOmitted:
   type: boolean

@@ -12,6 +12,7 @@
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
 
+#include "node/history/event_rows.h"
 #include "node/history/finding.h"
 #include "node/history/locate.h"
 #include "node/model/actor.h"
@@ -20,7 +21,7 @@
 
 #include <inttypes.h>
 
-enum { PAGE = 128, JUMPS_MAX = 5000 };
+enum { PAGE = 128, FILTERED_ROWS = 32, JUMPS_MAX = 5000 };
 
 struct query {
     struct gs_slice type, id;
@@ -68,6 +69,8 @@ struct page {
     uint64_t candidate;       /* the next record that may have what is wanted; 0: not known */
     uint32_t jumps;
     struct gs_event_cursor cursor;
+    struct gs_event_row_query loaded; /* the query that has returned `rows` */
+    struct gs_event_rows rows;
     struct gs_buffer *out;
     uint32_t shown;
     uint64_t next; /* the version that did not fit any more; 0: none */
@@ -89,13 +92,39 @@ static int look_ahead(struct page *page, uint64_t position, struct gs_fault *fau
     return error == 0 || error == GS_ENOTFOUND ? error : gs_fault_set(fault, error);
 }
 
-static bool is_named(const struct gs_finder_question *wanted, const struct gs_event *event) {
-    return (wanted->actor.length == 0 || gs_actor_has_name(event->actor, wanted->actor)) &&
-           (wanted->event_type.length == 0 || gs_slice_compare(wanted->event_type, event->event_type) == 0);
+static bool is_named(const struct gs_finder_question *wanted, struct gs_slice actor, struct gs_slice event_type) {
+    return (wanted->actor.length == 0 || gs_actor_has_name(actor, wanted->actor)) &&
+           (wanted->event_type.length == 0 || gs_slice_compare(wanted->event_type, event_type) == 0);
 }
 
 static bool is_full(const struct page *page) {
     return page->shown == page->query->limit || page->out->length > GS_LOOK_BODY_MAX || page->jumps > JUMPS_MAX;
+}
+
+/* Finds the entry's row, or else moves the cursor to its event. One query has the rows that can still fill the page. */
+static int visit(struct page *page, const struct gs_past_filter *filter, const struct gs_history_entry *entry,
+                 const struct gs_event_row **ret_row) {
+    const struct query *query = page->query;
+    const struct gs_past *past = &page->look->past;
+    int error = 0;
+    if (entry->version < page->loaded.first || entry->version > page->loaded.last) {
+        const uint64_t left = page->finder == NULL ? query->limit - page->shown : FILTERED_ROWS;
+        const uint64_t count = left < GS_EVENT_ROWS_WANTED_MAX ? left : GS_EVENT_ROWS_WANTED_MAX;
+        const uint64_t first = !query->range.descending ? entry->version
+                               : entry->version > count ? entry->version - count + 1
+                                                        : 1;
+        page->loaded = (struct gs_event_row_query){
+            .type = query->type, .id = query->id, .first = first, .last = first + count - 1};
+        error = gs_event_rows_load(past, &page->loaded, &page->rows);
+    }
+    for (uint32_t i = 0; i < page->rows.count; i++) {
+        const struct gs_event_row *row = &page->rows.items[i];
+        if (row->entry.version == entry->version && gs_event_row_is_usable(past, filter, row)) {
+            *ret_row = row;
+            return 0;
+        }
+    }
+    return error != 0 ? error : gs_event_cursor_visit(&page->cursor, query->type, query->id, entry);
 }
 
 static int show(struct page *page, const struct gs_history_entry *entry, struct gs_fault *fault) {
@@ -108,10 +137,13 @@ static int show(struct page *page, const struct gs_history_entry *entry, struct 
         return error;
     }
     bool names = wanted->actor.length > 0 || wanted->event_type.length > 0;
+    const struct gs_event_row *row = NULL;
     if (names || !is_full(page)) { /* else it is the next one, whatever it is */
-        error = gs_event_cursor_visit(&page->cursor, page->query->type, page->query->id, entry);
+        error = visit(page, &filter, entry, &row);
     }
-    if (error != 0 || (names && !is_named(wanted, page->cursor.event))) {
+    const struct gs_event *event = page->cursor.event;
+    if (error != 0 || (names && !(row != NULL ? is_named(wanted, row->actor, row->event_type)
+                                              : is_named(wanted, event->actor, event->event_type)))) {
         return error;
     }
     if (is_full(page)) {
@@ -119,7 +151,8 @@ static int show(struct page *page, const struct gs_history_entry *entry, struct 
         return 0;
     }
     page->shown++;
-    return gs_event_cursor_write(&page->cursor, &filter, page->out, NULL);
+    return row != NULL ? gs_event_row_write(&page->look->past, row, page->cursor.omits_ops, page->out)
+                       : gs_event_cursor_write(&page->cursor, &filter, page->out, NULL);
 }
 
 /* Whether what is left of the range, without its first `passed` versions, begins at the next candidate or behind it. */
@@ -164,7 +197,8 @@ static int write_page(struct page *page, struct gs_fault *fault) {
     const struct gs_history_entry *entry = NULL;
     struct gs_versions versions;
     int error = 0;
-    gs_versions_begin(&versions, page->look->past.reader, query->type, query->id, query->range, PAGE);
+    const uint32_t size = page->finder == NULL && query->limit < PAGE ? query->limit + 1 : PAGE;
+    gs_versions_begin(&versions, page->look->past.reader, query->type, query->id, query->range, size);
     while (page->next == 0 && (entry = gs_versions_next(&versions, &error)) != NULL) {
         error = show(page, entry, fault);
         if (error == 0 && gs_versions_ends_page(&versions) && versions.range.first <= versions.range.last &&
@@ -214,7 +248,8 @@ static int answer(struct gs_request *request, const struct gs_look *look, const 
     struct query bounded = *query;
     bounded.range.last = version < query->range.last ? version : query->range.last;
     struct page page = {.request = request, .look = look, .query = &bounded, .out = &response->body};
-    page.cursor = (struct gs_event_cursor){.past = &look->past, .problem = &fault->problem};
+    page.cursor = (struct gs_event_cursor){.past = &look->past, .problem = &fault->problem, .is_sparse = true};
+    page.cursor.omits_ops = gs_query_is(request, "ops", "false");
     error = error == 0 ? open_finder(&page, fault) : error;
     gs_json_object(page.out, NULL);
     gs_json_array(page.out, "events");
@@ -222,6 +257,7 @@ static int answer(struct gs_request *request, const struct gs_look *look, const 
         error = write_page(&page, fault);
     }
     gs_event_cursor_close(&page.cursor);
+    gs_arena_close(&page.rows.arena);
     if (error != 0) {
         return fault->problem.code != 0 ? error : gs_fault_set(fault, error);
     }
@@ -248,10 +284,10 @@ static int read_log(struct gs_request *request, struct gs_response *response, st
 int gs_handle_get_history(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct query *query = gs_step_state(request, sizeof *query, NULL);
     (void)response;
-    if (query == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = read_query(request, query, fault);
-    error = error != 0 ? error : gs_catch_volatile(request, query->type, query->id);
-    return error != 0 ? error : gs_await_look(request, read_log);
+    if (error != 0) {
+        return error;
+    }
+    gs_catch_volatile(request, query->type, query->id);
+    return gs_await_look(request, read_log);
 }

@@ -90,9 +90,9 @@ static struct gs_player_item *add(struct search *search, struct gs_slice type, s
         holding = gs_arena_alloc(search->arena, sizeof *holding);
         *holding = (struct gs_player_item){
             .entry.key = key, .type = {key.bytes, type.length}, .id = {key.bytes + type.length + 1, id.length}};
-        (void)gs_table_insert(&search->table, &holding->entry);
-        (void)gs_arena_grow(search->arena, (void *)&holdings->items, holdings->count, &search->capacity, 16,
-                            sizeof *holdings->items);
+        gs_table_insert(&search->table, &holding->entry);
+        gs_arena_grow(search->arena, (void *)&holdings->items, holdings->count, &search->capacity, 16,
+                      sizeof *holdings->items);
         holdings->items[holdings->count++] = holding;
         search->lists_bytes += key.length + 3; /* with the longest header of a string */
     }
@@ -173,7 +173,9 @@ static int rebuild(struct search *search, const struct gs_past *past, const stru
     struct gs_past_state state = {};
     int error = gs_past_rebuild(past, holding->type, holding->id, &point, &state, &(struct gs_problem){});
     search->scratch.length = 0;
-    error = error != 0 ? error : gs_aggregate_write_json(state.aggregate, &search->scratch);
+    if (error == 0) {
+        gs_aggregate_write_json(state.aggregate, &search->scratch);
+    }
     gs_past_state_close(&state);
     return error == GS_EGONE ? 0 : error;
 }

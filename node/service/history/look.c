@@ -13,9 +13,6 @@ static int read_store(struct gs_request *request, struct gs_response *response, 
 int gs_await_look(struct gs_request *request, gs_step_fn step) {
     gs_command_free(request->origins);
     request->origins = gs_command_new(GS_COMMAND_ORIGINS);
-    if (request->origins == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     gs_step_push(request, step);
     return gs_await_success(request, request->origins, read_store);
 }
@@ -116,17 +113,13 @@ static int check_volatile(struct gs_request *request, struct gs_response *respon
     return gs_await_view(request, check->type, check->id, NULL, NULL);
 }
 
-int gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct gs_slice id) {
+void gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct gs_slice id) {
     void *state = request->state;
     struct volatile_check *check = gs_step_state(request, sizeof *check, NULL);
-    if (check == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     check->type = type;
     check->id = id;
     gs_step_catch(request, check_volatile);
     request->state = state;
-    return 0;
 }
 
 int gs_look_feed_gone(const struct gs_base *base, struct gs_fault *fault) {

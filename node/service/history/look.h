@@ -35,8 +35,8 @@ int gs_look_feed_gone(const struct gs_base *base, struct gs_fault *fault);
 /* GS_EVOLATILE, because aggregates of this type have no history. */
 int gs_volatile_fault(struct gs_slice type, struct gs_fault *fault);
 /* If the running step, or one that it schedules later, fails with GS_ENOTFOUND and the aggregate is volatile, the
- * request fails with gs_volatile_fault instead. request->state is unchanged. Returns 0 or GS_ENOMEM. */
-int gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct gs_slice id);
+ * request fails with gs_volatile_fault instead. request->state is unchanged. */
+void gs_catch_volatile(struct gs_request *request, struct gs_slice type, struct gs_slice id);
 
 /* What the request's principal may see. */
 struct gs_past_filter gs_look_filter(const struct gs_request *request);

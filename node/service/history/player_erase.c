@@ -34,6 +34,18 @@ static bool is_present(const struct gs_player_item *holding) {
     return holding->is_own && !holding->is_erased && (holding->exists || !holding->needs_deletion_only);
 }
 
+/* Covers what an erasure would remove. */
+static uint64_t digest_of(const struct gs_holdings *holdings) {
+    struct gs_buffer fact = {};
+    for (uint32_t i = 0; i < holdings->count; i++) {
+        if (is_present(holdings->items[i])) {
+            gs_json_slice(&fact, holdings->items[i]->needs_deletion_only ? "delete" : "erase",
+                          holdings->items[i]->entry.key);
+        }
+    }
+    return gs_preview_hash(&fact);
+}
+
 /* --- the report --- */
 
 static enum status write_own(const struct gs_player_item *holding, const struct gs_erasure_progress *progress,
@@ -96,6 +108,7 @@ static int report(struct gs_request *request, struct gs_response *response, stru
     gs_json_uint(out, "unsealedEvents", unsealed);
     gs_json_bool(out, "wasSplit", gs_gateway_is_successor(request->service->gateway));
     gs_json_end_object(out);
+    gs_preview_tag(request, digest_of(holdings));
     response->status = 200;
     return error;
 }
@@ -138,7 +151,7 @@ static int await_removal(struct gs_request *request, const struct gs_player_item
     } else {
         const struct gs_erasure_record record = {
             .type = holding->type, .id = holding->id, .reason = erasing->reason, .by = by, .at_ms = gs_wall_ms()};
-        (void)gs_erasure_write(&record, &command->arena, write);
+        gs_erasure_write(&record, &command->arena, write);
     }
     command->request.write = (struct gs_write_request){.writes = write, .count = 1};
     gs_step_push(request, next);
@@ -219,7 +232,8 @@ static int check_repetition(struct gs_request *request, struct gs_response *, st
                                   (int)holding->entry.key.length, (const char *)holding->entry.key.bytes);
         }
     }
-    return gs_step_then(request, delete_next);
+    const int error = erased_ms > 0 ? 0 : gs_preview_check(request, digest_of(&erasing->holdings), fault);
+    return error != 0 ? error : gs_step_then(request, delete_next);
 }
 
 int gs_handle_erase_player(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {

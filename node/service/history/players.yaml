@@ -36,7 +36,8 @@
       readers. The lists of an erasure replicate, and are retained permanently.
     responses:
       "200":
-        description: The player's aggregates and erasures.
+        description: The player's aggregates and erasures. The tag covers the own aggregates that are `present`.
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/PlayerErasure"}}}
     x-problems: [not_found, index_not_ready, not_indexed, too_large]
   post:
@@ -48,8 +49,12 @@
     summary: Erase a player in all regions
     description: >-
       Erases the player's own aggregates and subject, and changes no shared aggregate. Repeat the request if it fails.
-      If the player has signed up again since an erasure with the same reason, the request is rejected.
+      If the player has signed up again since an erasure with the same reason, the request is rejected. Give another
+      reason to erase the new aggregates. The node also refuses while an index is being built, while the home of an
+      aggregate that can change its owner is unreachable, and for a player whose lists exceed 900 KiB (about 20,000
+      aggregates).
     parameters:
+      - {$ref: "#/components/parameters/IfMatchPreview"}
       - {$ref: "#/components/parameters/Wait"}
     requestBody:
       required: true
@@ -60,8 +65,9 @@
     responses:
       "200":
         description: The player is erased in this region, and the erasure is being replicated to the other regions.
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/PlayerErasure"}}}
-    x-problems: [not_found, index_not_ready, not_indexed, too_large, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
+    x-problems: [not_found, index_not_ready, not_indexed, too_large, precondition_failed, home_unreachable, region_retired, draining, starting, store_outcome_unknown]
 
 PlayerExport:
   type: object

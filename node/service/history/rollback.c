@@ -35,8 +35,8 @@
 enum { BODY_DEPTH_MAX = 4, REASON_BYTES_MAX = 1000, ATTEMPTS_MAX = 5, SET_ATTEMPTS_MAX = 20 };
 enum { OUTRUN_ATTEMPTS_MAX = 2, OUTRUN_MS = 1000 /* a race with a timer continues while it is cheap */ };
 
-/* The core records only its own errors. It never returns this one for a rollback. */
-enum { RECORDED_ROLLED_BACK = GS_EPRECONDITION };
+/* The core records only its own errors. It never returns these for a rollback. */
+enum { RECORDED_ROLLED_BACK = GS_EPRECONDITION, RECORDED_OUTDATED = GS_EGUARD };
 
 struct rollback {
     struct gs_request *request;
@@ -99,7 +99,7 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
     }
     struct gs_rollback_event *events =
         error == 0 ? gs_arena_alloc(&rollback->command->arena, count * sizeof *events) : NULL;
-    for (uint32_t i = 0; i < count && error == 0 && events != NULL; i++) {
+    for (uint32_t i = 0; i < count && error == 0; i++) {
         bool text = gs_peek_kind(&reader) == GS_KIND_STR;
         bool valid = text && gs_rollback_event_parse(gs_read_str(&reader, SIZE_MAX), &events[i]) == 0;
         for (uint32_t j = 0; j < i && valid; j++) {
@@ -114,7 +114,7 @@ static int read_events(struct gs_slice value, struct rollback *rollback, struct 
     }
     rollback->goal.event_count = count;
     rollback->goal.events = rollback->events = events;
-    return error == 0 && events == NULL ? GS_ENOMEM : error;
+    return error;
 }
 
 static int read_goal(const struct gs_slice *members, struct rollback *rollback, struct gs_problem *problem) {
@@ -156,18 +156,16 @@ static int read_body(struct rollback *rollback, struct gs_fault *fault) {
     return error != 0 ? error : read_reason(members[3], rollback, problem);
 }
 
-static int write_detached(const struct rollback *rollback, struct gs_slice *ret_detached) {
+static void write_detached(const struct rollback *rollback, struct gs_slice *ret_detached) {
     struct gs_buffer map = {0};
     if (rollback->has_set) {
         gs_rollback_set_write_data(&rollback->set, rollback->reason, &map);
     } else {
         gs_rollback_write_data(&rollback->plan, rollback->reason, &map);
     }
-    const void *copy = map.failed == 0 ? gs_arena_copy(&rollback->command->arena, map.bytes, map.length) : NULL;
+    const void *copy = gs_arena_copy(&rollback->command->arena, map.bytes, map.length);
     *ret_detached = gs_slice_make(copy, map.length);
-    int error = map.failed;
     gs_buffer_close(&map);
-    return error == 0 && copy == NULL ? GS_ENOMEM : error;
 }
 
 /* The same key for another aggregate or another goal is another request. */
@@ -179,10 +177,8 @@ static int make_idempotency(const struct rollback *rollback, struct gs_idempoten
     gs_write_str(&value, rollback->type.bytes, rollback->type.length);
     gs_write_str(&value, rollback->id.bytes, rollback->id.length);
     gs_buffer_append(&value, rollback->body.bytes, rollback->body.length);
-    int error = value.failed != 0
-                    ? gs_fault_set(fault, value.failed)
-                    : gs_request_idempotency(rollback->request, 0, gs_slice_make(value.bytes, value.length),
-                                             ret_idempotency, fault);
+    int error =
+        gs_request_idempotency(rollback->request, 0, gs_slice_make(value.bytes, value.length), ret_idempotency, fault);
     gs_buffer_close(&value);
     return error;
 }
@@ -206,9 +202,6 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     struct gs_write_change *changes = gs_arena_alloc(arena, (rollback->set.count + 1) * sizeof *changes);
     uint32_t count = 0;
-    if (write == NULL || changes == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     if (!rollback->has_set) {
         changes[count++] = make_change(rollback->type, rollback->id, &rollback->plan);
     }
@@ -228,10 +221,7 @@ static int make_write(struct rollback *rollback, struct gs_fault *fault) {
     };
     rollback->command->request.write.writes = write;
     rollback->command->request.write.count = 1;
-    int error = write_detached(rollback, &write->detached);
-    if (error != 0) {
-        return gs_fault_set(fault, error);
-    }
+    write_detached(rollback, &write->detached);
     return make_idempotency(rollback, &write->idempotency, fault);
 }
 
@@ -253,6 +243,17 @@ static int find_obstacle(const struct rollback *rollback, struct gs_problem *pro
                : gs_rollback_check_rules(&rollback->look.past, rollback->type, plan, NULL, problem);
 }
 
+/* Appends the rules that the plan for one aggregate breaks. A dry run gets its tag, and a write is compared with it. */
+static int review_plan(const struct rollback *rollback, struct gs_buffer *out, struct gs_fault *fault) {
+    uint64_t digest = gs_rollback_digest(rollback->type, rollback->id, &rollback->plan);
+    const int error = gs_consequences_write_rules(
+        &rollback->look.past, &(struct gs_read_key){rollback->type, rollback->id}, &rollback->plan, &digest, out);
+    if (rollback->dry) {
+        gs_preview_tag(rollback->request, digest);
+    }
+    return error != 0 || rollback->dry ? error : gs_preview_check(rollback->request, digest, fault);
+}
+
 static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
     const struct gs_rollback_plan *plan = &rollback->plan;
     struct gs_past_filter filter = gs_look_filter(rollback->request);
@@ -270,24 +271,22 @@ static int write_plan(const struct rollback *rollback, struct gs_buffer *out) {
     }
     gs_rollback_write_kept(plan, out);
     struct gs_problem obstacle = {0};
-    if (find_obstacle(rollback, &obstacle) == GS_ENOMEM) {
-        return GS_ENOMEM;
-    }
+    (void)find_obstacle(rollback, &obstacle);
     gs_rollback_write_obstacle(&obstacle, out);
     struct gs_schema renames;
-    int error = gs_consequences_write_rules(&rollback->look.past, &(struct gs_read_key){rollback->type, rollback->id},
-                                            plan, out);
-    error = error != 0 ? error
-                       : gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
-                                              &rollback->request->arena, &renames);
-    gs_json_name(out, "before");
-    error = error != 0 ? error : gs_schema_write_json(&renames, plan->before, out);
+    int error = review_plan(rollback, out, nullptr);
     if (error == 0) {
+        gs_rename_table_find(gs_gateway_renames(rollback->request->service->gateway), rollback->type,
+                             &rollback->request->arena, &renames);
+    }
+    gs_json_name(out, "before");
+    if (error == 0) {
+        gs_schema_write_json(&renames, plan->before, out);
         gs_json_name(out, "after");
-        error = gs_schema_write_json(&renames, plan->target, out);
+        gs_schema_write_json(&renames, plan->target, out);
     }
     gs_json_end_object(out);
-    return error == 0 ? out->failed : error;
+    return error;
 }
 
 /* Disk step: returns the event as the history shows it. A replayed request gets its earlier event, or 204 if
@@ -409,7 +408,6 @@ static int answer_replayed_set(struct gs_request *request, struct gs_response *r
         gs_json_end_object(&response->body);
         gs_response_header(response, "Idempotency-Replayed", "true");
         response->status = 200;
-        error = error != 0 ? error : response->body.failed;
     }
     gs_event_cursor_close(&cursor);
     gs_look_close(&look);
@@ -422,6 +420,7 @@ static int check_written(struct gs_request *request, struct gs_response *respons
     const struct gs_write_result *result = &rollback->command->result.write.items[0];
     (void)response;
     int error = result->error == RECORDED_ROLLED_BACK ? gs_fault_set(fault, GS_EROLLEDBACK)
+                : result->error == RECORDED_OUTDATED  ? gs_fault_set(fault, GS_EPRECONDITION)
                                                       : gs_write_result_fault(request, result, fault);
     if (error == 0 && result->unchanged) {
         error = gs_rollback_reject_unchanged(&rollback->plan, &fault->problem);
@@ -436,6 +435,8 @@ static int plan_and_write(struct gs_request *request, struct gs_response *respon
     if (error == 0 && rollback->dry) {
         response->status = 200;
         error = write_plan(rollback, &response->body);
+    } else if (error == 0 && gs_preview_is_confirmed(request)) {
+        error = review_plan(rollback, &rollback->consequences, fault);
     }
     gs_look_close(&rollback->look);
     rollback->look = (struct gs_look){0};
@@ -457,13 +458,13 @@ static size_t limit_differences(const struct gs_request *request) {
 /* Completes the response object, which the caller has begun. */
 static int respond_with_set(const struct rollback *rollback, struct gs_response *response) {
     const struct gs_buffer *consequences = &rollback->consequences;
-    int error = gs_rollback_set_write_json(&rollback->set, &response->body);
+    gs_rollback_set_write_json(&rollback->set, &response->body);
     if (consequences->length > 0) {
         gs_json_raw(&response->body, "consequences", gs_slice_make(consequences->bytes, consequences->length));
     }
     gs_json_end_object(&response->body);
     response->status = 200;
-    return error;
+    return 0;
 }
 
 static int check_set_written(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -505,20 +506,25 @@ static int check_timers(struct rollback *rollback, const struct gs_consequences 
                           (const char *)key.bytes);
 }
 
-/* After a conflict, a rollback that follows searches again if a new event may be dependent too. */
+/* After a conflict, a rollback that follows or was confirmed searches again if a new event may be dependent too. */
 static int plan_set(struct rollback *rollback, const struct gs_past *past, struct gs_problem *problem) {
     const bool is_wanted = wants_consequences(rollback);
     struct gs_rollback_goal goal = rollback->goal;
     struct gs_consequences found = {0};
     int error = 0;
-    if (rollback->options.follows && gs_rollback_set_spares_new_events(&rollback->set, past)) {
-        return 0;
-    }
-    if (rollback->options.follows || (is_wanted && rollback->attempts == 1)) {
+    const bool is_confirmed = gs_preview_is_confirmed(rollback->request);
+    if (rollback->options.follows || is_confirmed) {
+        if (gs_rollback_set_spares_new_events(&rollback->set, past)) {
+            return 0;
+        }
         gs_rollback_set_close(&rollback->set);
+    }
+    if (rollback->options.follows || (is_wanted && (is_confirmed || rollback->attempts == 1))) {
         error =
             gs_consequences_trace(past, rollback->options, &found, is_wanted ? &rollback->consequences : NULL, problem);
     }
+    rollback->set.wants_digest = rollback->dry || is_confirmed;
+    rollback->set.digest = rollback->set.wants_digest ? gs_consequences_digest(&found, past) : 0;
     if (error == 0 && rollback->options.follows) {
         error = check_timers(rollback, &found, problem);
         error = error != 0 ? error : gs_consequences_extend(&found, &goal, problem);
@@ -543,7 +549,10 @@ static int plan_and_write_set(struct gs_request *request, struct gs_response *re
         error = plan_set(rollback, &look.past, &fault->problem);
     }
     if (error == 0 && rollback->dry) {
+        gs_preview_tag(request, rollback->set.digest);
         error = look.past.reader->methods->base(look.past.reader, &base);
+    } else if (error == 0 && rollback->set.canceled_count > 0) {
+        error = gs_preview_check(request, rollback->set.digest, fault);
     }
     const uint64_t gone_ms = base.position > 0 ? gs_hlc_ms(base.clock) : 0;
     gs_base_close(&base);
@@ -615,10 +624,13 @@ static int end_attempt(struct gs_request *request, struct gs_response *response,
     if (error == GS_EVERSIONCONFLICT && strcmp(fault->problem.field, "/follow") != 0) {
         return begin_attempt(rollback, fault);
     }
-    const int code = error == GS_EROLLEDBACK ? RECORDED_ROLLED_BACK : error;
+    const int code = error == GS_EROLLEDBACK     ? RECORDED_ROLLED_BACK
+                     : error == GS_EPRECONDITION ? RECORDED_OUTDATED
+                                                 : error;
     const bool is_recorded = code < 0 && gs_fault_info(code).status < 500 && gs_retry_is_marked(request);
     rollback->command->request.write.rejection = is_recorded ? code : 0;
-    return (is_recorded || error == GS_EROLLEDBACK || error == GS_ESEASON) && !rollback->dry
+    return (is_recorded || error == GS_EROLLEDBACK || error == GS_ESEASON || error == GS_EPRECONDITION) &&
+                   !rollback->dry
                ? reject_unless_replayed(rollback, fault)
                : error;
 }
@@ -648,15 +660,13 @@ static int await_home(struct gs_request *request, struct gs_response *response, 
 static int delete_if_expired(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct rollback *rollback = request->state;
     (void)response;
+    (void)fault;
     if (request->view == NULL || !request->view->is_expired) {
         return gs_step_then(request, await_home);
     }
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct gs_write *write = gs_arena_alloc(&request->arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(&request->arena, sizeof *change);
-    if (command == NULL || write == NULL || change == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *change = (struct gs_write_change){.aggregate_type = rollback->type,
                                        .aggregate_id = rollback->id,
                                        .kind = GS_WRITE_BACK,
@@ -674,10 +684,10 @@ static int begin_rollback(struct rollback *rollback, struct gs_fault *fault) {
         return begin_attempt(rollback, fault);
     }
     int error = gs_request_check_erased(request, fault);
-    error = error != 0 ? error : gs_catch_volatile(request, rollback->type, rollback->id);
     if (error != 0) {
         return error;
     }
+    gs_catch_volatile(request, rollback->type, rollback->id);
     gs_step_catch(request, delete_if_expired);
     return gs_await_view(request, rollback->type, rollback->id, NULL, NULL);
 }
@@ -709,13 +719,9 @@ static void close_rollback(void *state) {
     gs_buffer_close(&((struct rollback *)state)->consequences);
 }
 
-/* Returns NULL when out of memory. */
 static struct rollback *open_rollback(struct gs_request *request) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     struct rollback *rollback = gs_step_state(request, sizeof *rollback, close_rollback);
-    if (command == NULL || rollback == NULL) {
-        return NULL;
-    }
     rollback->request = request;
     rollback->command = command;
     rollback->began_ms = gs_mono_ms();
@@ -727,9 +733,6 @@ static struct rollback *open_rollback(struct gs_request *request) {
 int gs_handle_roll_back_events(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct rollback *rollback = open_rollback(request);
     (void)response;
-    if (rollback == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     rollback->has_set = true;
     rollback->type = rollback->id = gs_text_slice("");
     return begin_request(rollback, fault);
@@ -738,9 +741,6 @@ int gs_handle_roll_back_events(struct gs_request *request, struct gs_response *r
 int gs_handle_roll_back_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct rollback *rollback = open_rollback(request);
     (void)response;
-    if (rollback == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = gs_request_aggregate(request, &rollback->type, &rollback->id, fault);
     return error != 0 ? error : begin_request(rollback, fault);
 }

@@ -13,7 +13,10 @@
       was unused in the target state can be used again.
 
       The state is then what the history gives without all canceled events. Canceling events by id is recorded even if
-      nothing changes yet.
+      nothing changes yet. The event's `data` lists them under `cancels`, and those that were already canceled under
+      `confirms`. A rollback's increases count toward `maxGain`, as do canceled gains. If an erasure has removed the
+      data of a later rollback, check in the history whether that one has already canceled the event. To find which
+      events were concurrent, the node searches up to 256 MiB of the log, and otherwise reports an uncertain result.
 
       A rollback that changes a bounded counter or a list waits for every linked region to confirm it, and for any
       competing rollback or compensation. After 20 seconds it is rejected with `overloaded`. If concurrent events, such
@@ -36,6 +39,7 @@
         in: query
         description: If `true`, the response describes the effect of the rollback, and nothing is written.
         schema: {type: string, enum: ["true", "false"]}
+      - {$ref: "#/components/parameters/IfMatchPreview"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/ReplayOnly"}
       - {$ref: "#/components/parameters/Wait"}
@@ -52,7 +56,7 @@
         description: >-
           With `dryRun`, the rollback plan. Otherwise, the event that an earlier request with the same `Idempotency-Key`
           wrote.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/RollbackShown"}}}
       "201":
         description: The rollback event that was written.
@@ -60,7 +64,7 @@
       "204":
         description: An earlier request with the same `Idempotency-Key` wrote an event that is no longer in the history.
         headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
-    x-problems: [not_found, gone, cross_shard, already_rolled_back, wrong_season, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
+    x-problems: [not_found, gone, cross_shard, already_rolled_back, wrong_season, precondition_failed, idempotency_key_reused, too_large, insufficient_rights, home_unreachable, not_yet_stored, region_retired, draining, volatile_type, store_outcome_unknown]
 
 # The documents that it takes and gives.
 Rollback:

@@ -13,6 +13,7 @@ struct listing {
     struct gs_buffer *out;
     size_t bytes_left;
     uint64_t omitted;
+    bool omits_counters;
     struct gs_buffer path, before, after; /* of the current field; an absent value is empty */
 };
 
@@ -31,7 +32,7 @@ static void write_item(struct listing *listing, struct gs_slice before, struct g
         gs_json_bool(out, "element", true);
     }
     gs_json_end_object(out);
-    if (listing->bytes_left == SIZE_MAX || out->failed != 0) {
+    if (listing->bytes_left == SIZE_MAX) {
         return;
     }
     if (out->length - start > listing->bytes_left) {
@@ -45,12 +46,12 @@ static int compare_values(const void *a, const void *b) {
     return gs_slice_compare(*(const struct gs_slice *)a, *(const struct gs_slice *)b);
 }
 
-/* The caller frees the result, which ends with an empty slice. It is NULL when out of memory. */
+/* The caller frees the result, which ends with an empty slice. */
 static struct gs_slice *sort_elements(const struct gs_buffer *array) {
     struct gs_items each = gs_items_of(gs_contents_of(array));
     struct gs_slice *elements = calloc(each.left + (size_t)1, sizeof *elements);
     size_t count = 0;
-    while (elements != NULL && gs_items_next(&each)) {
+    while (gs_items_next(&each)) {
         elements[count++] = each.value;
     }
     if (count > 1) {
@@ -59,24 +60,24 @@ static struct gs_slice *sort_elements(const struct gs_buffer *array) {
     return elements;
 }
 
-/* Compares two collections as multisets. Returns 1 if they differ, 0 if they do not, or GS_ENOMEM. */
-static int write_elements(struct listing *listing) {
+/* Compares two collections as multisets. Returns true if they differ. */
+static bool write_elements(struct listing *listing) {
     const struct gs_slice none = {0};
     struct gs_slice *before = sort_elements(&listing->before);
     struct gs_slice *after = sort_elements(&listing->after);
-    int result = before != NULL && after != NULL ? 0 : GS_ENOMEM;
-    for (size_t i = 0, j = 0; result >= 0 && before[i].length + after[j].length > 0;) {
+    bool differs = false;
+    for (size_t i = 0, j = 0; before[i].length + after[j].length > 0;) {
         const int order = before[i].length == 0 ? 1 : after[j].length == 0 ? -1 : gs_slice_compare(before[i], after[j]);
         if (order != 0) {
             write_item(listing, order < 0 ? before[i] : none, order > 0 ? after[j] : none, true);
-            result = 1;
+            differs = true;
         }
         i += order <= 0;
         j += order >= 0;
     }
     free(before);
     free(after);
-    return result;
+    return differs;
 }
 
 /* Like gs_aggregate_field, but the empty path is the whole aggregate. */
@@ -85,7 +86,7 @@ static int read_field(const struct gs_aggregate *state, const struct gs_path *pa
         return 0;
     }
     if (path->depth == 0 && out != NULL) {
-        (void)gs_aggregate_write_value(state, out);
+        gs_aggregate_write_value(state, out);
     }
     return path->depth == 0 ? GS_TYPE_MAP : gs_aggregate_field(state, path, out);
 }
@@ -96,24 +97,24 @@ static bool has_elements(int type) {
            type == GS_TYPE_LEADERBOARD;
 }
 
-static int write_field(struct listing *listing, const struct gs_path *path) {
+static bool is_amount(int type) {
+    return type == 0 || type == GS_TYPE_COUNTER || type == GS_TYPE_BOUNDED_COUNTER;
+}
+
+static void write_field(struct listing *listing, const struct gs_path *path) {
     listing->path.length = listing->before.length = listing->after.length = 0;
     gs_path_write(path, &listing->path);
     const int type_before = read_field(listing->plan->before, path, &listing->before);
     const int type_after = read_field(listing->plan->target, path, &listing->after);
-    if (listing->path.failed != 0 || listing->before.failed != 0 || listing->after.failed != 0) {
-        return GS_ENOMEM;
-    }
     const struct gs_slice before = gs_contents_of(&listing->before);
     const struct gs_slice after = gs_contents_of(&listing->after);
-    if (gs_slice_compare(before, after) == 0) {
-        return 0;
+    if (gs_slice_compare(before, after) == 0 ||
+        (listing->omits_counters && is_amount(type_before) && is_amount(type_after))) {
+        return;
     }
-    const int result = has_elements(type_before) && has_elements(type_after) ? write_elements(listing) : 0;
-    if (result == 0) {
+    if (!has_elements(type_before) || !has_elements(type_after) || !write_elements(listing)) {
         write_item(listing, before, after, false);
     }
-    return result < 0 ? result : 0;
 }
 
 /* Cuts the op's path at the first field that is not a map in both states. Returns false if no value can differ. */
@@ -143,24 +144,21 @@ static int compare_paths(const void *a, const void *b) {
     return order != 0 ? order : (int)left->depth - (int)right->depth;
 }
 
-int gs_rollback_write_differences(const struct gs_rollback_plan *plan, size_t bytes_max, struct gs_buffer *out) {
+void gs_rollback_write_differences(const struct gs_rollback_plan *plan, size_t bytes_max, bool omits_counters,
+                                   struct gs_buffer *out) {
     GS_ASSERT(plan->op_count == 0 || (plan->before != NULL && plan->target != NULL));
-    struct listing listing = {.plan = plan, .out = out, .bytes_left = bytes_max};
+    struct listing listing = {.plan = plan, .out = out, .bytes_left = bytes_max, .omits_counters = omits_counters};
     struct gs_path *places = calloc(plan->op_count + (size_t)1, sizeof *places);
-    if (places == NULL) {
-        return GS_ENOMEM;
-    }
     size_t count = 0;
     for (uint32_t i = 0; i < plan->op_count; i++) {
         count += find_place(plan, &plan->ops[i], &places[count]);
     }
     qsort(places, count, sizeof *places, compare_paths);
-    int error = 0;
     gs_json_array(out, "differences");
-    for (size_t i = 0, written = 0; error == 0 && i < count; i++) {
+    for (size_t i = 0, written = 0; i < count; i++) {
         if (i == 0 || compare_names(&places[written], &places[i]) != 0) {
             written = i;
-            error = write_field(&listing, &places[i]);
+            write_field(&listing, &places[i]);
         }
     }
     gs_json_end_array(out);
@@ -171,5 +169,4 @@ int gs_rollback_write_differences(const struct gs_rollback_plan *plan, size_t by
     gs_buffer_close(&listing.path);
     gs_buffer_close(&listing.before);
     gs_buffer_close(&listing.after);
-    return error != 0 ? error : out->failed;
 }

@@ -7,7 +7,8 @@
 #include "node/history/rollback/rollback_plan.h"
 
 /* Appends the JSON member "differences". Unless `bytes_max` is SIZE_MAX, "differencesOmitted" counts the items that do
- * not fit into that many bytes. Returns 0 or an error of the buffer. */
-int gs_rollback_write_differences(const struct gs_rollback_plan *plan, size_t bytes_max, struct gs_buffer *out);
+ * not fit into that many bytes. */
+void gs_rollback_write_differences(const struct gs_rollback_plan *plan, size_t bytes_max, bool omits_counters,
+                                   struct gs_buffer *out);
 
 #endif

@@ -63,16 +63,12 @@ static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
     return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
 }
 
-static int add_part(struct gs_rollback_set *set, const struct gs_event_change *change) {
+static void add_part(struct gs_rollback_set *set, const struct gs_event_change *change) {
     struct gs_rollback_part *part = gs_arena_alloc(&set->arena, sizeof *part);
-    if (part == NULL ||
-        gs_arena_grow(&set->arena, (void *)&set->parts, set->count, &set->capacity, 4, sizeof(void *)) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(&set->arena, (void *)&set->parts, set->count, &set->capacity, 4, sizeof(void *));
     *part = (struct gs_rollback_part){.type = copy(&set->arena, change->aggregate_type),
                                       .id = copy(&set->arena, change->aggregate_id)};
     set->parts[set->count++] = part;
-    return part->type.bytes != NULL && part->id.bytes != NULL ? 0 : GS_ENOMEM;
 }
 
 static int add_change(struct gs_rollback_set *set, const struct gs_rollback_event *named,
@@ -85,16 +81,13 @@ static int add_change(struct gs_rollback_set *set, const struct gs_rollback_even
         return gs_problem_set(problem, GS_ETOOBIG, "/events", "the events changed more than %d aggregates",
                               GS_EVENT_AGGREGATES_MAX);
     }
-    if (index == set->count && add_part(set, change) != 0) {
-        return GS_ENOMEM;
+    if (index == set->count) {
+        add_part(set, change);
     }
     struct gs_rollback_part *part = set->parts[index];
-    const int error =
-        gs_arena_grow(&set->arena, (void *)&part->events, part->event_count, &part->event_capacity, 4, sizeof *named);
-    if (error == 0) {
-        part->events[part->event_count++] = *named;
-    }
-    return error;
+    gs_arena_grow(&set->arena, (void *)&part->events, part->event_count, &part->event_capacity, 4, sizeof *named);
+    part->events[part->event_count++] = *named;
+    return 0;
 }
 
 static int add_event(struct gs_rollback_set *set, const struct gs_rollback_event *named, const struct gs_event *event,
@@ -266,8 +259,9 @@ int gs_rollback_check_rules(const struct gs_past *past, struct gs_slice type, co
         error = gs_problem_set(problem, GS_EFORBIDDEN, NULL,
                                "only the scope admin allows a rollback that bypasses the schema's \"%s\"", rule);
     }
-    error =
-        error != 0 || schema == NULL ? error : gs_rollback_compare_rules(schema, plan->before, plan->target, &broken);
+    if (error == 0 && schema != NULL) {
+        gs_rollback_compare_rules(schema, plan->before, plan->target, &broken);
+    }
     if (error == 0 && broken.count > 0) {
         struct gs_buffer path = {0};
         gs_path_write(&broken.items[0].path, &path);
@@ -342,12 +336,12 @@ static void note_fates(struct gs_rollback_set *set, const struct gs_rollback_goa
  * adds the memory of its states to `*states`. */
 static int keep_part(struct gs_rollback_set *set, struct gs_rollback_part *part, size_t *states,
                      struct gs_problem *problem) {
+    if (set->wants_digest && part->has_plan && !part->has_expired && part->plan.count > 0) {
+        set->digest += gs_rollback_digest(part->type, part->id, &part->plan);
+    }
     if (set->is_dry_run) {
-        const int error = gs_rollback_set_write_part(set, part, &set->described);
+        gs_rollback_set_write_part(set, part, &set->described);
         gs_rollback_plan_close(&part->plan);
-        if (error != 0 || set->described.failed != 0) {
-            return error != 0 ? error : GS_ENOMEM;
-        }
     }
     *states += part->plan.before != NULL ? gs_aggregate_bytes(part->plan.before) : 0;
     *states += part->plan.target != NULL ? gs_aggregate_bytes(part->plan.target) : 0;
@@ -413,9 +407,9 @@ int gs_rollback_set_plan(struct gs_rollback_set *set, const struct gs_past *past
     if (set->canceled == NULL) {
         set->keeps_timers = goal->keeps_timers;
         set->canceled = gs_arena_alloc(&set->arena, (2 * goal->event_count + 1) * sizeof *set->canceled);
-        set->confirmed = set->canceled != NULL ? set->canceled + goal->event_count : NULL;
+        set->confirmed = set->canceled + goal->event_count;
         set->fates = gs_arena_alloc(&set->arena, goal->event_count + (size_t)1);
-        error = set->canceled != NULL && set->fates != NULL ? find_parts(set, &cached, goal, problem) : GS_ENOMEM;
+        error = find_parts(set, &cached, goal, problem);
     }
     error = error != 0 ? error : plan_parts(set, &cached, goal, problem);
     if (error == 0) {

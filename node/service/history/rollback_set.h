@@ -29,8 +29,9 @@ struct gs_rollback_set {
     bool keeps_timers;
     /* The caller sets these before the first plan. The differences of all aggregates of a dry run share
      * `difference_bytes` equally. With 0 none are listed, and with SIZE_MAX all. */
-    bool is_dry_run, may_break_rules;
+    bool is_dry_run, may_break_rules, wants_digest;
     size_t difference_bytes;
+    uint64_t digest;            /* of the plans, if it is wanted */
     struct gs_buffer described; /* the JSON items of a dry run's parts, whose plans are freed one by one */
     struct gs_memory memory;    /* counts the arenas of the plans */
 };
@@ -60,11 +61,14 @@ void gs_rollback_set_close(struct gs_rollback_set *set);
 
 /* Appends the detached map of the event, as gs_rollback_write_data does for one plan. */
 void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_slice reason, struct gs_buffer *out);
+/* Returns the digest of a plan (node/service/state/writing.h). A counter enters it with the amount of its change, and
+ * with whether it ends below 0, because a player's other writes keep changing its balance. */
+uint64_t gs_rollback_digest(struct gs_slice type, struct gs_slice id, const struct gs_rollback_plan *plan);
 /* Appends the part as an item of "aggregates", unless there is nothing to report. */
-int gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct gs_rollback_part *part,
-                               struct gs_buffer *out);
+void gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct gs_rollback_part *part,
+                                struct gs_buffer *out);
 /* Appends the JSON members "canceled" and "aggregates". */
-int gs_rollback_set_write_json(const struct gs_rollback_set *set, struct gs_buffer *out);
+void gs_rollback_set_write_json(const struct gs_rollback_set *set, struct gs_buffer *out);
 /* Appends the same members for a stored rollback, without the notes of its plans. `event` is NULL if it is gone. */
 void gs_rollback_set_write_stored(const struct gs_event *event, struct gs_buffer *out);
 

@@ -13,6 +13,10 @@
       It skips each aggregate on which all of the events are already canceled. With shards, it must name its shard.
       A dry run uses this region's replica, and does not check that homes and rights are reachable. The response is
       `version_conflict` if other writes kept invalidating the plan.
+
+      A dry run's `Preview-Tag` covers the differences, the timers, the dependent events, and the numbers of broken rules,
+      pending timers and uncertain places. Of a counter it covers the amount of the change, and whether the result is
+      negative. Send the same body and `consequences` with the write. If nothing is left to cancel, the tag is ignored.
     parameters:
       - name: dryRun
         in: query
@@ -26,6 +30,7 @@
         in: query
         description: If `all`, a dry run lists every difference. Otherwise each aggregate has an equal share of 256 KiB for them.
         schema: {type: string, enum: [all]}
+      - {$ref: "#/components/parameters/IfMatchPreview"}
       - {$ref: "#/components/parameters/IdempotencyKey"}
       - {$ref: "#/components/parameters/Wait"}
       - {$ref: "#/components/parameters/StoredIn"}
@@ -39,9 +44,9 @@
     responses:
       "200":
         description: The result, which has an `eventId` if the node wrote an event. A replayed result lists only the names of the aggregates.
-        headers: {Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
+        headers: {Preview-Tag: {$ref: "#/components/headers/PreviewTag"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/EventsRollbackResult"}}}
-    x-problems: [not_found, gone, erased, cross_shard, idempotency_key_reused, too_large, insufficient_rights, version_conflict, home_unreachable, not_yet_stored, region_retired, draining, store_outcome_unknown]
+    x-problems: [not_found, gone, erased, cross_shard, precondition_failed, idempotency_key_reused, too_large, insufficient_rights, version_conflict, home_unreachable, not_yet_stored, region_retired, draining, store_outcome_unknown]
 
 EventsRollback:
   type: object

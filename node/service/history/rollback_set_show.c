@@ -2,6 +2,7 @@
 #include "node/service/history/rollback_difference.h"
 #include "node/service/history/rollback_set.h"
 #include "node/service/history/rollback_show.h"
+#include "node/service/state/writing.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -16,7 +17,7 @@ static struct gs_slice data_of(const struct gs_rollback_part *part, struct gs_bu
     if (part->has_plan && part->plan.count > 0) {
         gs_rollback_write_data(&part->plan, (struct gs_slice){0}, buffer);
     }
-    return gs_map_get(gs_slice_make(buffer->bytes, buffer->failed == 0 ? buffer->length : 0), "data");
+    return gs_map_get(gs_slice_make(buffer->bytes, buffer->length), "data");
 }
 
 /* Appends the member `name` with the items of all parts, unless they have none. Returns the number of new members. */
@@ -38,7 +39,6 @@ static uint32_t write_joined(const struct gs_rollback_set *set, const char *name
         gs_write_array(out, count);
         gs_buffer_append(out, items.bytes, items.length);
     }
-    out->failed = data.failed != 0 || items.failed != 0 ? GS_ENOMEM : out->failed;
     gs_buffer_close(&data);
     gs_buffer_close(&items);
     return count > 0;
@@ -70,13 +70,12 @@ void gs_rollback_set_write_data(const struct gs_rollback_set *set, struct gs_sli
     gs_write_str(out, "data", strlen("data"));
     gs_write_map(out, count);
     gs_buffer_append(out, members.bytes, members.length);
-    out->failed = members.failed != 0 ? GS_ENOMEM : out->failed;
     gs_buffer_close(&members);
 }
 
 struct comparison {
     const struct gs_rollback_plan *plan;
-    bool only_new;
+    bool only_new, omits_balances;
     struct gs_buffer scratch;
     struct gs_buffer *out;
 };
@@ -107,30 +106,46 @@ static int write_counter(void *context, const struct gs_path *path, int type) {
         gs_path_write(path, scratch);
         gs_json_object(comparison->out, NULL);
         gs_json_slice(comparison->out, "path", gs_slice_make(scratch->bytes, scratch->length));
-        gs_json_int(comparison->out, "before", before);
-        gs_json_int(comparison->out, "after", after);
+        if (comparison->omits_balances) {
+            gs_json_uint(comparison->out, after < 0 ? "intoDebt" : "by", (uint64_t)after - (uint64_t)before);
+        } else {
+            gs_json_int(comparison->out, "before", before);
+            gs_json_int(comparison->out, "after", after);
+        }
         gs_json_end_object(comparison->out);
     }
-    return scratch->failed;
+    return 0;
 }
 
-static int write_counters(const struct gs_rollback_plan *plan, struct gs_buffer *out) {
+static void write_counters(const struct gs_rollback_plan *plan, bool omits_balances, struct gs_buffer *out) {
     static const struct gs_path root;
-    struct comparison comparison = {.plan = plan, .out = out};
+    struct comparison comparison = {.plan = plan, .omits_balances = omits_balances, .out = out};
     gs_json_array(out, "counters");
-    int error = gs_aggregate_visit_fields(plan->before, &root, write_counter, &comparison);
+    gs_aggregate_visit_fields(plan->before, &root, write_counter, &comparison);
     comparison.only_new = true;
-    error = error != 0 ? error : gs_aggregate_visit_fields(plan->target, &root, write_counter, &comparison);
+    gs_aggregate_visit_fields(plan->target, &root, write_counter, &comparison);
     gs_json_end_array(out);
     gs_buffer_close(&comparison.scratch);
-    return error;
 }
 
-int gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct gs_rollback_part *part,
-                               struct gs_buffer *out) {
+uint64_t gs_rollback_digest(struct gs_slice type, struct gs_slice id, const struct gs_rollback_plan *plan) {
+    struct gs_buffer fact = {};
+    gs_json_slice(&fact, "type", type);
+    gs_json_slice(&fact, "id", id);
+    gs_json_uint(&fact, "cancels", plan->count);
+    if (!plan->keeps_timers) {
+        gs_timers_write_difference(plan->before, plan->target, &fact);
+    }
+    write_counters(plan, true, &fact);
+    gs_rollback_write_differences(plan, SIZE_MAX, true, &fact);
+    return gs_preview_hash(&fact);
+}
+
+void gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct gs_rollback_part *part,
+                                struct gs_buffer *out) {
     static const char *const notes[] = {"keptSeasons", "uncertain"};
     if (part->plan.count == 0 && part->obstacle.code == 0) {
-        return 0;
+        return;
     }
     const bool is_dry_run = set->is_dry_run;
     const size_t difference_bytes = set->difference_bytes == SIZE_MAX ? SIZE_MAX : set->difference_bytes / set->count;
@@ -149,25 +164,24 @@ int gs_rollback_set_write_part(const struct gs_rollback_set *set, const struct g
     if (has_effect && !part->plan.keeps_timers) {
         gs_timers_write_difference(part->plan.before, part->plan.target, out);
     }
-    int error = buffer.failed == 0 && is_dry_run && has_effect ? write_counters(&part->plan, out) : buffer.failed;
-    if (error == 0 && is_dry_run && has_effect && difference_bytes > 0) {
-        error = gs_rollback_write_differences(&part->plan, difference_bytes, out);
+    if (is_dry_run && has_effect) {
+        write_counters(&part->plan, false, out);
+    }
+    if (is_dry_run && has_effect && difference_bytes > 0) {
+        gs_rollback_write_differences(&part->plan, difference_bytes, false, out);
     }
     gs_json_end_object(out);
     gs_buffer_close(&buffer);
-    return error;
 }
 
-int gs_rollback_set_write_json(const struct gs_rollback_set *set, struct gs_buffer *out) {
-    int error = 0;
+void gs_rollback_set_write_json(const struct gs_rollback_set *set, struct gs_buffer *out) {
     gs_json_uint(out, "canceled", set->canceled_count);
     gs_json_array(out, "aggregates");
     gs_buffer_append(out, set->described.bytes, set->described.length);
-    for (uint32_t i = 0; error == 0 && !set->is_dry_run && i < set->count; i++) {
-        error = gs_rollback_set_write_part(set, set->parts[i], out);
+    for (uint32_t i = 0; !set->is_dry_run && i < set->count; i++) {
+        gs_rollback_set_write_part(set, set->parts[i], out);
     }
     gs_json_end_array(out);
-    return error != 0 ? error : out->failed;
 }
 
 void gs_rollback_set_write_stored(const struct gs_event *event, struct gs_buffer *out) {

@@ -61,9 +61,7 @@ static void write_list(const char *name, void (*write)(const struct gs_rollback_
                        const struct gs_rollback_plan *plan, struct gs_buffer *out) {
     struct gs_buffer list = {0};
     write(plan, &list);
-    if (list.failed != 0) {
-        out->failed = list.failed;
-    } else if (list.length > 1) {
+    if (list.length > 1) {
         gs_json_value(out, name, gs_slice_make(list.bytes, list.length));
     }
     gs_buffer_close(&list);
@@ -93,9 +91,8 @@ int gs_rollback_reject_unchanged(const struct gs_rollback_plan *plan, struct gs_
                                  : " has ended, and only the operation \"strike\" removes a member from its table");
     }
     gs_buffer_byte(&why, '\0');
-    int error =
-        gs_problem_set(problem, plan->season_count > 0 ? GS_ESEASON : GS_EROLLEDBACK, NULL,
-                       "the rollback would not change the state%s", why.failed != 0 ? "" : (const char *)why.bytes);
+    int error = gs_problem_set(problem, plan->season_count > 0 ? GS_ESEASON : GS_EROLLEDBACK, NULL,
+                               "the rollback would not change the state%s", (const char *)why.bytes);
     gs_buffer_close(&why);
     return error;
 }

@@ -36,9 +36,6 @@ static int write_entries(void *context, const struct gs_past_state *state, bool 
     const bool is_hidden =
         state->later.count == 0 && gs_aggregate_exists(state->aggregate) && !gs_aggregate_is_visible(state->aggregate);
     struct gs_aggregate *empty = is_hidden ? gs_aggregate_new(NULL) : NULL;
-    if (is_hidden && empty == NULL) {
-        return GS_ENOMEM;
-    }
     int error = gs_aggregate_write_entries(is_hidden ? empty : state->aggregate, &reading->renames,
                                            &reading->query.path, &reading->query.wanted, out, reading->problem);
     gs_aggregate_free(empty);
@@ -48,7 +45,7 @@ static int write_entries(void *context, const struct gs_past_state *state, bool 
     gs_json_bool(out, "final", is_final);
     gs_json_end_object(out);
     reading->response->status = 200;
-    return out->failed;
+    return 0;
 }
 
 static struct reading *begin_step(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -98,13 +95,14 @@ static int read_query(struct gs_request *request, struct reading *reading, struc
     reading->query.wanted.has_season = true;
     reading->query.wanted.season = reading->season.number;
     reading->query.wanted.stays_open = true;
-    return gs_rename_table_find(gs_gateway_renames(request->service->gateway), reading->read.type, &request->arena,
-                                &reading->renames);
+    gs_rename_table_find(gs_gateway_renames(request->service->gateway), reading->read.type, &request->arena,
+                         &reading->renames);
+    return 0;
 }
 
 int gs_season_answer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct reading *reading = gs_step_state(request, sizeof *reading, NULL);
-    int error = reading != NULL ? read_query(request, reading, fault) : GS_ENOMEM;
+    int error = read_query(request, reading, fault);
     if (error != 0) {
         return end_step(error, fault);
     }
@@ -113,6 +111,6 @@ int gs_season_answer(struct gs_request *request, struct gs_response *response, s
     if (error != GS_EBUSY) {
         return end_step(error, fault);
     }
-    error = gs_catch_volatile(request, read->type, read->id);
-    return error != 0 ? error : gs_await_look(request, read_log);
+    gs_catch_volatile(request, read->type, read->id);
+    return gs_await_look(request, read_log);
 }

@@ -9,6 +9,7 @@
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
 #include "node/service/state/entries.h"
+#include "node/store/finder/finder.h"
 
 #include <globalstate/expiry.h>
 #include <globalstate/json.h>
@@ -99,7 +100,7 @@ static int write_entries(const struct gs_look *look, struct wanted *wanted, cons
     gs_json_bool(out, "final", final);
     gs_json_end_object(out);
     response->status = 200;
-    return out->failed;
+    return 0;
 }
 
 /* Appends the member "expired" if an expiry has ended the aggregate at that version. */
@@ -112,7 +113,7 @@ static int write_expired(const struct gs_look *look, const struct wanted *wanted
     if (outcome.state != NULL) {
         gs_json_object(out, "expired");
         gs_json_name(out, "state");
-        error = gs_schema_write_json(&wanted->renames, outcome.state, out);
+        gs_schema_write_json(&wanted->renames, outcome.state, out);
         gs_json_bool(out, "final", outcome.deletion != 0);
         gs_json_end_object(out);
     }
@@ -132,15 +133,16 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
         .aggregate = state->aggregate,
         .schema = &wanted->renames,
     };
-    int error = gs_document_write_open(&document, gs_past_namer(&look->past), out);
+    gs_document_write_open(&document, gs_past_namer(&look->past), out);
+    int error = 0;
     bool final = write_point(look, wanted, out);
     if (wanted->as.bytes != NULL) {
         gs_json_slice(out, "as", wanted->as);
     }
-    if (error == 0 && wanted->outline > 0) {
-        error = gs_outline_write_types(state->aggregate, &wanted->renames, wanted->outline, out);
+    if (wanted->outline > 0) {
+        gs_outline_write_types(state->aggregate, &wanted->renames, wanted->outline, out);
     }
-    if (error == 0 && wanted->point.kind == GS_POINT_VERSION) {
+    if (wanted->point.kind == GS_POINT_VERSION) {
         error = write_expired(look, wanted, state->aggregate, out);
     }
     gs_json_bool(out, "exists", gs_aggregate_is_visible(state->aggregate));
@@ -148,29 +150,43 @@ static int write_state(const struct gs_look *look, const struct wanted *wanted, 
     gs_json_uint(out, "currentVersion", state->current);
     gs_json_end_object(out);
     response->status = 200;
-    return error != 0 ? error : out->failed;
+    return error;
 }
 
 /* The aggregate may have been erased since the request arrived, or be the record of an erased aggregate's violation. */
 static int check_erased(const struct gs_look *look, const struct wanted *wanted, const struct gs_aggregate *aggregate,
                         struct gs_fault *fault) {
     struct gs_buffer state = {0};
-    int error = gs_slice_is(wanted->type, GS_VIOLATION_TYPE) ? gs_aggregate_write_value(aggregate, &state) : 0;
+    if (gs_slice_is(wanted->type, GS_VIOLATION_TYPE)) {
+        gs_aggregate_write_value(aggregate, &state);
+    }
+    int error = 0;
     struct gs_slice value = gs_map_get(gs_slice_make(state.bytes, state.length), "violation");
-    if (error == 0 && (gs_aggregate_is_erased(aggregate) || gs_past_quotes_erased(&look->past, wanted->type, value))) {
+    if (gs_aggregate_is_erased(aggregate) || gs_past_quotes_erased(&look->past, wanted->type, value)) {
         error = gs_erasure_reject(wanted->type, wanted->id, &fault->problem);
     }
     gs_buffer_close(&state);
     return error;
 }
 
-static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_response *response,
-                  struct gs_fault *fault) {
+/* An event with an early timestamp can arrive late. Without the search index, all later entries are examined. */
+static void find_last_position(const struct gs_request *request, const struct gs_look *look,
+                               struct gs_past_point *point) {
+    struct gs_finder *finder = NULL;
+    if (point->kind != GS_POINT_VERSION && gs_look_settle(request, look, &finder, &(struct gs_fault){}) == 0) {
+        (void)gs_finder_next(finder, &(struct gs_finder_question){.to_ms = point->ms}, INT64_MAX, true,
+                             &point->last_position);
+    }
+}
+
+static int answer(const struct gs_request *request, const struct gs_look *look, struct wanted *wanted,
+                  struct gs_response *response, struct gs_fault *fault) {
     struct gs_past_state state = {0};
     int error = wanted->as.bytes != NULL ? resolve_region(look, wanted, fault) : 0;
     if (error != 0) {
         return error;
     }
+    find_last_position(request, look, &wanted->point);
     error = gs_past_rebuild(&look->past, wanted->type, wanted->id, &wanted->point, &state, &fault->problem);
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(&fault->problem, error, "atVersion", "the aggregate has not reached this version");
@@ -194,7 +210,7 @@ static int answer(const struct gs_look *look, struct wanted *wanted, struct gs_r
 static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_look look = {0};
     int error = gs_look_open(request, &look, fault);
-    error = error != 0 ? error : answer(&look, request->state, response, fault);
+    error = error != 0 ? error : answer(request, &look, request->state, response, fault);
     gs_look_close(&look);
     return error;
 }
@@ -205,19 +221,16 @@ static void close_wanted(void *state) {
 
 static int begin(struct gs_request *request, bool has_entries, struct gs_fault *fault) {
     struct wanted *wanted = gs_step_state(request, sizeof *wanted, close_wanted);
-    if (wanted == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     wanted->type = request->target.segments[1];
     wanted->id = request->target.segments[2];
     wanted->has_entries = has_entries;
     int error = has_entries ? gs_entries_query_read(request, &wanted->entries, fault) : 0;
     error = error != 0 ? error : read_wanted(request, wanted, fault);
-    if (error == 0 && gs_rename_table_find(gs_gateway_renames(request->service->gateway), wanted->type, &request->arena,
-                                           &wanted->renames) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
+    if (error == 0) {
+        gs_rename_table_find(gs_gateway_renames(request->service->gateway), wanted->type, &request->arena,
+                             &wanted->renames);
+        gs_catch_volatile(request, wanted->type, wanted->id);
     }
-    error = error != 0 ? error : gs_catch_volatile(request, wanted->type, wanted->id);
     return error != 0 ? error : gs_await_look(request, read_log);
 }
 

@@ -80,7 +80,7 @@ static int write_audit(const struct gs_request *request, struct gs_slice subject
         gs_buffer_text(out, "[]");
         return 0;
     }
-    int error = gs_audit_query_covered(request->service, request->principal, &query, out, &place->before);
+    int error = gs_audit_query_covered(request->service, request->principal, &query, false, out, &place->before);
     *ret_more = place->before != 0;
     return error != 0 ? gs_fault_set(fault, error) : 0;
 }
@@ -131,9 +131,6 @@ static int read_disk(struct gs_request *request, struct gs_response *response, s
 int gs_handle_export_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_slice subject = {0};
     struct gs_actor_id *id = gs_step_state(request, sizeof *id, NULL);
-    if (id == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     const int error = gs_subject_read(request, &subject, fault);
     if (error != 0) {
         return error;
@@ -143,6 +140,6 @@ int gs_handle_export_subject(struct gs_request *request, struct gs_response *res
     gs_json_slice(&response->body, "subject", subject);
     const struct gs_timers_request own = {.player = gs_actor_id_text(id)};
     return gs_is_player_id(own.player) && gs_query_text(request, "cursor").length == 0
-               ? gs_await_timer_export(request, own, read_disk, fault)
+               ? gs_await_timer_export(request, own, read_disk)
                : read_disk(request, response, fault);
 }

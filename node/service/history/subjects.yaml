@@ -36,7 +36,8 @@
       All regions show `(erased)` instead of the subject in the events and audit entries that exist so far, and remove
       its name and address from the audit log and the SQL tables. The signed log keeps the actor until retention purges
       the events. A player can be named as `player:SUB` or `player:PLAYER_ID`. The player's pending timers are canceled.
-      A subject cannot erase itself.
+      If such a timer had work to do for other players, do that work in another call. The subject's recorded failures
+      and rejected calls are removed, and its violations are omitted. A subject cannot erase itself.
 
       All regions also erase the `data` and `metadata` of the subject's events. Their operations are not
       erased, because the state is derived from them. Signatures and hash chains remain valid, and the history marks the

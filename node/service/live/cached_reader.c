@@ -118,7 +118,8 @@ static int extent(struct gs_history_reader *history, uint64_t *ret_last, uint64_
 }
 
 static int log_base(struct gs_history_reader *history, struct gs_base *ret_base) {
-    return gs_base_copy(ret_base, &reader_of(history)->base);
+    gs_base_copy(ret_base, &reader_of(history)->base);
+    return 0;
 }
 
 static const struct gs_cached_record *cached_record(const struct reader *reader, uint64_t position) {
@@ -130,7 +131,7 @@ static int record(struct gs_history_reader *history, uint64_t position, struct g
     const struct gs_cached_record *cached = cached_record(reader, position);
     if (cached != NULL) {
         gs_buffer_append(ret_record, cached->bytes, cached->record_length);
-        return ret_record->failed;
+        return 0;
     }
     int error = need_store(reader);
     return error != 0 ? error : reader->store->methods->record(reader->store, position, ret_record);
@@ -141,7 +142,7 @@ static int versions(struct gs_history_reader *history, uint64_t position, struct
     const struct gs_cached_record *cached = cached_record(reader, position);
     if (cached != NULL) {
         gs_buffer_append(ret_list, cached->bytes + cached->record_length, cached->list_length);
-        return ret_list->failed;
+        return 0;
     }
     int error = need_store(reader);
     return error != 0 ? error : reader->store->methods->versions(reader->store, position, ret_list);
@@ -258,9 +259,6 @@ static const struct gs_history_methods methods = {
 
 struct gs_history_reader *gs_cached_reader_new(struct gs_history_pool *pool, struct gs_commit_feed *feed) {
     struct reader *reader = calloc(1, sizeof *reader);
-    if (reader == NULL) {
-        return NULL;
-    }
     reader->history = (struct gs_history_reader){.methods = &methods, .erased = gs_history_pool_erased(pool)};
     reader->pool = pool;
     reader->feed = feed;

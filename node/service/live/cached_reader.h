@@ -14,8 +14,7 @@
 #include "node/store/commit_feed.h"
 
 /* Creates a history reader that caches the commits of `feed`, and reads older records from `pool`. It borrows both, and
- * must be the only user of the feed and of gs_history_follow, whose errors its `begin` method can also return. Returns
- * NULL when out of memory. */
+ * must be the only user of the feed and of gs_history_follow, whose errors its `begin` method can also return. */
 struct gs_history_reader *gs_cached_reader_new(struct gs_history_pool *pool, struct gs_commit_feed *feed);
 
 /* Makes the next transaction continue at `position`. It starts from the store if the cache has evicted that record. */

@@ -15,6 +15,7 @@ enum { FILTERED_MAX = 256 /* changes that one call drops before other clients ar
 void gs_live_query_settle(struct gs_live_query *query) {
     gs_hub_set_behind(query, false);
     query->resumed = false;
+    query->unindexed = 0;
     gs_live_position_release(query->place);
     query->place = NULL;
     gs_live_progress_close(&query->progress);
@@ -138,21 +139,25 @@ static int flush_unlogged(struct gs_hub *hub, struct gs_live_query *query, struc
 }
 
 /* The last version in the run of the aggregate's changes that begins at the scan's; 0 if more than
- * GS_ORDERED_CHANGES_MAX changes are due, or that cannot be found out quickly. Uses the journal. */
-static uint64_t find_run_end(const struct gs_scan *scan, uint64_t hash) {
+ * GS_ORDERED_CHANGES_MAX changes are due, or that cannot be found out quickly. It is also 0 if the client takes states
+ * and has received a later change in another region, which the state at the run's end would undo. Uses the journal. */
+static uint64_t find_run_end(const struct gs_scan *scan, uint64_t hash, uint64_t newest) {
     struct gs_live_progress copy = {0};
     struct gs_scan ahead = {.hub = scan->hub, .query = scan->query, .progress = &copy};
     uint64_t version = 0;
+    uint64_t due_later = 0;
     bool in_run = true;
-    int result = gs_live_progress_copy(scan->progress, &copy);
-    for (uint32_t count = 0; result == 0 && (result = gs_scan_next(&ahead)) == 1 && count < GS_ORDERED_CHANGES_MAX;
-         count++) {
+    gs_live_progress_copy(scan->progress, &copy);
+    int result = 0;
+    for (uint32_t count = 0; (result = gs_scan_next(&ahead)) == 1 && count < GS_ORDERED_CHANGES_MAX; count++) {
         in_run = in_run && ahead.change->hash == hash;
         version = in_run ? ahead.change->version : version;
-        result = gs_live_progress_pass(&copy, ahead.record, copy.index + 1);
+        due_later += !in_run && ahead.change->hash == hash ? 1 : 0;
+        gs_live_progress_pass(&copy, ahead.record, copy.index + 1);
     }
     gs_live_progress_close(&copy);
-    return result == 0 ? version : 0;
+    const bool undoes = scan->query->resumed && takes_states(scan->query) && version + due_later < newest;
+    return result == 0 && !undoes ? version : 0;
 }
 
 /* Merges all of the aggregate's versions after `ask->from` into one change. */
@@ -183,15 +188,15 @@ static int choose(struct gs_scan *scan, struct gs_change_ask *ask, uint64_t newe
     if (alone || newest == ask->from + 1 || progress->window_end != 0) {
         return choose_newest(hub, ask, newest);
     }
-    ask->to = merges_all && !ask->is_reordered ? find_run_end(scan, ask->hash) : 0;
+    ask->to = merges_all && !ask->is_reordered ? find_run_end(scan, ask->hash, newest) : 0;
     if (ask->to >= newest) {
         return choose_newest(hub, ask, newest);
     }
     if (ask->to != 0 && (!takes_states(query) || (ask->view = gs_hub_earlier_view(hub, ask)) != NULL)) {
         return 0;
     }
-    int error = gs_live_progress_open_window(progress, hub->tail.position + 1, hub->tail.heads, hub->tail.head_count);
-    return error == 0 ? choose_newest(hub, ask, newest) : error;
+    gs_live_progress_open_window(progress, hub->tail.position + 1, hub->tail.heads, hub->tail.head_count);
+    return choose_newest(hub, ask, newest);
 }
 
 /* Returns true if the change satisfies the invariant of the open merge window. A busy aggregate's view may be older
@@ -217,7 +222,7 @@ static int pass_change(struct gs_scan *scan, const struct gs_change_ask *ask, ui
                                         .window = progress->window_end != 0 && !breaks ? progress->window : 0};
     int error = gs_scan_reload(scan);
     if (error == 0 && shown.version > ask->from + 1) {
-        error = gs_shown_put(&query->shown, &shown);
+        gs_shown_put(&query->shown, &shown);
     }
     if (error != 0) {
         return error;
@@ -229,11 +234,11 @@ static int pass_change(struct gs_scan *scan, const struct gs_change_ask *ask, ui
         query->last_seq = seq;
     }
     query->has_volatile = query->has_volatile || is_volatile;
-    error = gs_live_progress_pass(progress, scan->record, progress->index + 1);
+    gs_live_progress_pass(progress, scan->record, progress->index + 1);
     if (breaks) {
         gs_live_progress_restart_window(progress);
     }
-    return error;
+    return 0;
 }
 
 /* Adapts a copy of `ask`, because the progress also passes silent versions. */
@@ -249,9 +254,14 @@ static int send_logged(struct gs_scan *scan, struct gs_buffer *out) {
                                 .type = name.type,
                                 .id = name.id,
                                 .from = scan->change->version - 1,
+                                .first = {.version = scan->change->version,
+                                          .position = scan->record->position,
+                                          .event = scan->change->event,
+                                          .clock = scan->change->clock},
                                 .query = scan->query};
     uint64_t newest = 0;
-    int result = gs_scan_newest(scan, scan->change, &newest);
+    int result = gs_scan_index(scan);
+    result = result == 0 ? gs_scan_newest(scan, scan->change, &newest) : result;
     ask.loss = gs_players_find_loss(scan->query, ask.type, ask.id);
     newest = ask.loss != NULL && ask.loss->version < newest ? ask.loss->version : newest;
     result = result == 0 ? gs_hiding_examine(scan->hub, &ask, newest) : result;

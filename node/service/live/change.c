@@ -5,6 +5,7 @@
 #include "node/model/op_properties.h"
 #include "node/runtime/gateway/renames.h"
 #include "node/service/access/player.h"
+#include "node/service/live/backlog.h"
 #include "node/service/request/json_walk.h"
 
 #include <globalstate/attempts.h>
@@ -27,20 +28,19 @@ static bool meet(struct gs_slice a, struct gs_slice b) {
 static bool meets_field(const struct gs_live_query *query, const struct gs_path *path, struct gs_buffer *text) {
     text->length = 0;
     gs_path_write(path, text);
-    bool met = text->failed != 0;
+    bool met = false;
     for (uint32_t i = 0; i < query->field_count && !met; i++) {
         met = meet(gs_slice_make(text->bytes, text->length), query->fields[i]);
     }
     return met;
 }
 
-/* Without memory a change is sent rather than lost. */
 static bool touches(const struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_delta *delta) {
     struct gs_buffer text = {0};
     struct gs_arena arena = {0};
     struct gs_schema renames;
-    bool touched =
-        delta->erases || gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames) != 0;
+    gs_rename_table_find(gs_gateway_renames(tail->gateway), ask->type, &arena, &renames);
+    bool touched = delta->erases;
     for (uint32_t i = 0; i < delta->count && !touched; i++) {
         if (gs_change_is_runner_up(&delta->changes[i], delta)) {
             continue;
@@ -133,7 +133,7 @@ static int write_events(struct gs_tail *tail, const struct gs_journal *journal, 
         write_event(tail, &event, !ask->query->is_player, out);
     }
     gs_json_end_array(out);
-    return out->failed;
+    return 0;
 }
 
 static bool takes_away(const struct gs_delta *delta) {
@@ -155,7 +155,7 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
                                                                            &gs_change_no_fields, &level, &error);
     const struct gs_view *view = ask->unlogged != NULL ? ask->unlogged : current;
     if (view == NULL) {
-        return error == GS_ENOMEM ? error : GS_EBUSY;
+        return GS_EBUSY;
     }
     if (is_volatile) {
         gs_json_slice(out, "aggregateType", ask->type);
@@ -172,14 +172,11 @@ static int write_outcome(struct gs_tail *tail, const struct gs_change_ask *ask, 
 }
 
 /* Omits a void announcement and, for a player, the operations that move rights between regions. */
-static int write_filtered_ops(const struct gs_tail *tail, const struct gs_change_ask *ask, const struct gs_delta *delta,
-                              struct gs_buffer *out) {
+static void write_filtered_ops(const struct gs_tail *tail, const struct gs_change_ask *ask,
+                               const struct gs_delta *delta, struct gs_buffer *out) {
     struct gs_arena arena = {0};
     struct gs_change *changes = gs_arena_alloc(&arena, (delta->count + 1) * sizeof *changes);
     struct gs_delta shown = *delta;
-    if (changes == NULL) {
-        return GS_ENOMEM;
-    }
     shown.changes = changes;
     shown.count = 0;
     for (uint32_t i = 0; i < delta->count; i++) {
@@ -191,7 +188,6 @@ static int write_filtered_ops(const struct gs_tail *tail, const struct gs_change
     gs_json_name(out, "ops");
     gs_merges_write_delta(gs_past_merges(&tail->past), &shown, out);
     gs_arena_close(&arena);
-    return 0;
 }
 
 static int write_without_state(struct gs_tail *tail, const struct gs_change_ask *ask, struct gs_buffer *out) {
@@ -202,7 +198,7 @@ static int write_without_state(struct gs_tail *tail, const struct gs_change_ask 
     const struct gs_delta *delta = &tail->cursor.change->delta;
     int error = gs_event_cursor_write_change(&tail->cursor, ask->ops && !filters, out);
     if (error == 0 && ask->ops && filters) {
-        error = write_filtered_ops(tail, ask, delta, out);
+        write_filtered_ops(tail, ask, delta, out);
     }
     if (ask->is_deleted) {
         gs_json_bool(out, "deleted", true);
@@ -223,9 +219,7 @@ void gs_change_write_document(struct gs_gateway *gateway, const struct gs_live_q
         gs_player_write_view(view, &redacted);
         document = gs_slice_make(redacted.bytes, redacted.length);
     }
-    if (redacted.failed != 0) {
-        out->failed = redacted.failed;
-    } else if (query->show.count > 0) {
+    if (query->show.count > 0) {
         gs_fields_write_document(&query->show, gateway, document, out);
     } else {
         gs_buffer_append(out, document.bytes, document.length);
@@ -243,15 +237,12 @@ static int write_state(const struct gs_tail *tail, const struct gs_change_ask *a
         document = gs_slice_make(cut.bytes, cut.length);
     }
     int error = 0;
-    if (cut.failed == 0 && ask->is_deleted &&
-        ask->view->version > ask->to) { /* the log has the version and the clock */
+    if (ask->is_deleted && ask->view->version > ask->to) { /* the log has the version and the clock */
         const uint8_t *state = gs_json_member(document, "state").bytes;
         error = gs_event_cursor_write_change(&tail->cursor, false, out);
         gs_json_raw(out, "state", gs_slice_make(state, (size_t)(document.bytes + document.length - 1 - state)));
-    } else if (cut.failed == 0) {
-        gs_buffer_append(out, document.bytes + 1, document.length - 2);
     } else {
-        out->failed = cut.failed;
+        gs_buffer_append(out, document.bytes + 1, document.length - 2);
     }
     gs_buffer_close(&cut);
     return error;
@@ -279,10 +270,7 @@ int gs_change_write(struct gs_tail *tail, const struct gs_journal *journal, cons
     struct gs_buffer events = {0};
     struct summary summary = {.touched = ask->to == ask->from || ask->touches_all};
     uint32_t count = 0;
-    struct gs_history_reader *reader = tail->past.reader;
-    int error = ask->to == ask->from ? 0
-                                     : reader->methods->entries(reader, ask->type, ask->id, &range, entries,
-                                                                GS_CHANGE_EVENTS_MAX, &count);
+    int error = gs_backlog_entries(ask, &range, entries, GS_CHANGE_EVENTS_MAX, &count);
     summary.touched = summary.touched || count < ask->to - ask->from; /* unlisted or removed events may match */
     if (error == 0 && count == 0 && (ask->view == NULL || ask->view->version > ask->to) && ask->to != ask->from) {
         error = GS_EGONE;

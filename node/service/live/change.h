@@ -17,8 +17,9 @@ struct gs_change_ask {
     struct gs_slice id;
     /* The change covers the versions after `from`, up to `to`. They are equal for a volatile aggregate. */
     uint64_t from, to;
-    bool ops;                   /* whether to include the operations; the change then covers only one version */
-    const struct gs_view *view; /* the state at `to` or after the silent versions that follow it, or NULL */
+    struct gs_history_entry first; /* that of the version after `from`, if the change is in the log */
+    bool ops;                      /* whether to include the operations; the change then covers only one version */
+    const struct gs_view *view;    /* the state at `to` or after the silent versions that follow it, or NULL */
     /* the receiving live query; its field lists and progress determine the contents */
     const struct gs_live_query *query;
     /* the state after a change that is not in the log, such as a volatile one, or NULL; set even if no state is sent */

@@ -115,7 +115,7 @@ static int unsubscribe(struct gs_client *client, struct gs_slice id, struct gs_p
     return 0;
 }
 
-int gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice) {
+void gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice) {
     client->principal = principal;
     gs_buffer_append(&client->replies, notice.bytes, notice.length);
     gs_buffer_byte(&client->replies, 0);
@@ -128,7 +128,6 @@ int gs_client_renew(struct gs_client *client, const struct gs_principal *princip
             remove_query(client, link);
         }
     }
-    return client->replies.failed != 0 ? GS_ENOMEM : 0;
 }
 
 int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, struct gs_problem *problem) {
@@ -136,8 +135,8 @@ int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, st
                   : gs_text_parse_json(message, DEPTH_MAX, out, problem);
 }
 
-int gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
-                   const struct gs_problem *limited) {
+void gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
+                    const struct gs_problem *limited) {
     static const char *const names[] = {"subscribe", "unsubscribe"};
     struct gs_slice members[2] = {{0}};
     struct gs_buffer value = {0};
@@ -168,7 +167,6 @@ int gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice
     }
     gs_buffer_close(&value);
     hub->wake(client->owner);
-    return error == GS_ENOMEM || client->replies.failed != 0 ? GS_ENOMEM : 0;
 }
 
 static int write_reset(struct gs_live_query *query, struct gs_buffer *out) {
@@ -262,19 +260,16 @@ int gs_hub_next(struct gs_hub *hub, struct gs_client *client, struct gs_buffer *
         gs_players_follow_erasure(hub, query);
         if (client->account != NULL && end_if_too_large(client, query, error, out->length)) {
             out->length = 0;
-            return client->replies.failed != 0 ? GS_ENOMEM : next_reply(client, out);
+            return next_reply(client, out);
         }
         if (error == 1) {
             query->served_iteration = hub->iterations;
             return out->failed != 0 ? out->failed : 1;
         }
-        if (error == GS_ENOMEM) {
-            return error;
-        }
         out->length = 0;
         if (error == GS_EACCESS) {
             end_forbidden(client, query);
-            return client->replies.failed != 0 ? GS_ENOMEM : next_reply(client, out);
+            return next_reply(client, out);
         }
         if (error == GS_ENOTCAUGHTUP && waits == GS_WAITS_NOT) {
             waits = GS_WAITS_FOR_REGIONS;

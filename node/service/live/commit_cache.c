@@ -91,31 +91,21 @@ static struct aggregate *find(const struct gs_commit_cache *cache, struct gs_sli
 
 static struct aggregate *insert(struct gs_commit_cache *cache, struct gs_slice key) {
     struct aggregate *aggregate = calloc(1, sizeof *aggregate + key.length);
-    if (aggregate == NULL) {
-        return NULL;
-    }
     aggregate->link.key = gs_slice_make(memcpy(aggregate->key, key.bytes, key.length), key.length);
-    if (gs_table_insert(&cache->aggregates, &aggregate->link) != 0) {
-        free(aggregate);
-        return NULL;
-    }
+    gs_table_insert(&cache->aggregates, &aggregate->link);
     return aggregate;
 }
 
-static int attach_priors(struct gs_commit_cache *cache, const struct gs_fed_commit *commit) {
+static void attach_priors(struct gs_commit_cache *cache, const struct gs_fed_commit *commit) {
     struct gs_prior prior;
     for (struct gs_slice rest = commit->priors; gs_priors_next(&rest, &prior);) {
         struct aggregate *aggregate = (struct aggregate *)gs_table_find(&cache->aggregates, prior.key);
         aggregate = aggregate != NULL ? aggregate : insert(cache, prior.key);
-        if (aggregate == NULL) {
-            return GS_ENOMEM;
-        }
         if (aggregate->prior_position != commit->position) {
             aggregate->prior_position = commit->position;
             aggregate->prior = prior;
         }
     }
-    return 0;
 }
 
 static int number_origin(void *context, const gs_origin *origin, uint32_t *ret_number) {
@@ -125,9 +115,7 @@ static int number_origin(void *context, const gs_origin *origin, uint32_t *ret_n
         at++;
     }
     if (at == cache->origin_count) {
-        if (gs_array_grow(NULL, (void *)&cache->origins, at, &cache->origin_capacity, 8, sizeof *origin) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, (void *)&cache->origins, at, &cache->origin_capacity, 8, sizeof *origin);
         cache->origins[cache->origin_count++] = *origin;
     }
     *ret_number = GS_COMMIT_CACHE_ORIGIN + at;
@@ -143,41 +131,32 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
         return GS_ECORRUPT;
     }
     struct gs_prior_head head;
-    int error = gs_array_grow(NULL, (void *)&addition->loaded, addition->loaded_count, &addition->loaded_capacity, 16,
-                              sizeof(struct aggregate *));
-    while (error == 0 && gs_prior_next_head(&aggregate->prior.heads, &head)) {
+    gs_array_grow(NULL, (void *)&addition->loaded, addition->loaded_count, &addition->loaded_capacity, 16,
+                  sizeof(struct aggregate *));
+    while (gs_prior_next_head(&aggregate->prior.heads, &head)) {
         uint32_t origin = 0;
-        error = number_origin(addition, &head.origin, &origin);
-        error = error == 0 ? gs_version_vector_set(ret_vector, origin, head.seq) : error;
+        number_origin(addition, &head.origin, &origin);
+        gs_version_vector_set(ret_vector, origin, head.seq);
     }
-    if (error == 0) {
-        *ret_version = aggregate->prior.version;
-        *ret_number = addition->loaded_count;
-        addition->loaded[addition->loaded_count++] = aggregate;
-    }
-    return error;
+    *ret_version = aggregate->prior.version;
+    *ret_number = addition->loaded_count;
+    addition->loaded[addition->loaded_count++] = aggregate;
+    return 0;
 }
 
 static int add_entry(void *context, uint64_t number, const struct gs_history_entry *entry) {
     struct aggregate *aggregate = ((struct addition *)context)->loaded[number];
-    int error =
-        gs_array_grow(NULL, (void *)&aggregate->entries, aggregate->count, &aggregate->capacity, 2, sizeof *entry);
-    if (error == 0) {
-        aggregate->entries[aggregate->count++] = *entry;
-    }
-    return error;
+    gs_array_grow(NULL, (void *)&aggregate->entries, aggregate->count, &aggregate->capacity, 2, sizeof *entry);
+    aggregate->entries[aggregate->count++] = *entry;
+    return 0;
 }
 
 static int add_record(void *context, uint64_t position, struct gs_slice list) {
     const struct addition *addition = context;
     struct gs_commit_cache *cache = addition->cache;
     const struct gs_slice record = addition->record;
-    int error =
-        gs_array_grow(NULL, (void *)&cache->records, cache->count, &cache->capacity, 64, sizeof *cache->records);
-    uint8_t *bytes = error == 0 ? malloc(record.length + list.length) : NULL;
-    if (bytes == NULL) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, (void *)&cache->records, cache->count, &cache->capacity, 64, sizeof *cache->records);
+    uint8_t *bytes = malloc(record.length + list.length);
     memcpy(bytes, record.bytes, record.length);
     if (list.length > 0) {
         memcpy(bytes + record.length, list.bytes, list.length);
@@ -228,7 +207,9 @@ static void make_room(struct gs_commit_cache *cache, uint64_t needed) {
 int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit, uint64_t needed) {
     int error = cache->count > 0 && commit->position != cache->first + cache->count ? GS_ECORRUPT : 0;
     make_room(cache, needed);
-    error = error == 0 ? attach_priors(cache, commit) : error;
+    if (error == 0) {
+        attach_priors(cache, commit);
+    }
     error = error == 0 ? project(cache, commit) : error;
     if (error != 0) {
         gs_commit_cache_clear(cache);

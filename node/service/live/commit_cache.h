@@ -39,9 +39,9 @@ struct gs_commit_cache {
 void gs_commit_cache_clear(struct gs_commit_cache *cache);
 void gs_commit_cache_close(struct gs_commit_cache *cache);
 
-/* Copies a commit into the cache. Returns 0, GS_ENOMEM, or GS_ECORRUPT if its log positions or aggregate versions do
- * not directly follow the cached ones. An error clears the cache. The records from position `needed` on are evicted
- * only at the extended limits. */
+/* Copies a commit into the cache. Returns 0 or GS_ECORRUPT if its log positions or aggregate versions do not directly
+ * follow the cached ones. An error clears the cache. The records from position `needed` on are evicted only at the
+ * extended limits. */
 int gs_commit_cache_add(struct gs_commit_cache *cache, const struct gs_fed_commit *commit, uint64_t needed);
 
 /* Returns the log record at `position`, or NULL if it is not cached. The result is borrowed until the cache changes. */

@@ -39,18 +39,12 @@ int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const
     follow->at_end = gs_slice_is(since, "now");
     follow->cut = gs_arena_alloc(&request->arena, sizeof *follow->cut);
     follow->stored = gs_arena_alloc(&request->arena, sizeof *follow->stored);
-    if (follow->cut == NULL || follow->stored == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     follow->cut->count = 0;
     follow->feed.cut = follow->cut;
     if (since.length == 0 || follow->at_end) {
         return gs_step_then(request, next);
     }
     follow->since = gs_arena_alloc(&request->arena, sizeof *follow->since);
-    if (follow->since == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     if (!gs_cursor_parse(since, follow->since)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, parameter, "is not a cursor issued by a node");
     }

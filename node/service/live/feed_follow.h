@@ -31,7 +31,7 @@ struct gs_feed_follow {
 
 /* Starts following the feed at `since`: a cursor of any region, "now", or empty for the oldest event. Continues with
  * `next` once this region has the events that the cursor requires. Fails with GS_ENOTCAUGHTUP if they do not arrive
- * within the request's Causal-Wait, or GS_EGONE if they never will. Other errors are GS_EINVAL and GS_ENOMEM. */
+ * within the request's Causal-Wait, or GS_EGONE if they never will. The other error is GS_EINVAL. */
 int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const char *parameter, gs_step_fn next);
 void gs_feed_follow_close(struct gs_feed_follow *follow);
 

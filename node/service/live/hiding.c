@@ -38,7 +38,9 @@ static uint64_t get(const struct lookup *lookup, enum fact fact, uint64_t versio
 
 static void put(struct lookup *lookup, enum fact fact, uint64_t version, uint64_t value) {
     const struct gs_shown_item item = {.hash = key_of(lookup, fact, version), .version = value};
-    lookup->error = lookup->error != 0 ? lookup->error : gs_shown_put(&lookup->hub->caches.hiding.facts, &item);
+    if (lookup->error == 0) {
+        gs_shown_put(&lookup->hub->caches.hiding.facts, &item);
+    }
 }
 
 void gs_hiding_reset(struct gs_hiding *hiding, uint64_t position) {
@@ -91,12 +93,10 @@ int gs_hiding_note(struct gs_hub *hub, const struct gs_journal_change *change) {
 
 /* Lists up to `max` versions, from `last` downward. */
 static uint32_t list(struct lookup *lookup, uint64_t last, uint32_t max, struct gs_history_entry *ret_entries) {
-    struct gs_history_reader *reader = lookup->hub->tail.past.reader;
     const struct gs_history_range range = {.first = last > max ? last - max + 1 : 1, .last = last, .descending = true};
     uint32_t count = 0;
     if (lookup->error == 0 && last > 0) {
-        lookup->error =
-            reader->methods->entries(reader, lookup->ask->type, lookup->ask->id, &range, ret_entries, max, &count);
+        lookup->error = gs_backlog_entries(lookup->ask, &range, ret_entries, max, &count);
     }
     return lookup->error == 0 ? count : 0;
 }
@@ -148,7 +148,11 @@ static bool is_affected(const struct lookup *lookup) {
 int gs_hiding_examine(struct gs_hub *hub, struct gs_change_ask *ask, uint64_t newest) {
     ask->newest = newest;
     struct lookup lookup = begin(hub, ask);
-    if (get(&lookup, LAST_EXPIRY, 0) == 0) {
+    const struct gs_backlog *backlog = &hub->caches.backlog;
+    const bool is_plain = backlog->last >= hub->caches.hiding.position &&
+                          backlog->last >= gs_recent_floor(&hub->recent) &&
+                          gs_backlog_is_plain(backlog, ask->hash, ask->from + 1);
+    if (!is_plain && get(&lookup, LAST_EXPIRY, 0) == 0) {
         search(&lookup, newest);
     }
     struct gs_history_entry entries[SEARCHED_MAX];

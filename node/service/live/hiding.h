@@ -20,7 +20,7 @@ struct gs_hiding {
 
 /* Frees the cache, and starts a new one after `position`. */
 void gs_hiding_reset(struct gs_hiding *hiding, uint64_t position);
-/* Records a change of the record that the hub is reading. Returns 0 or GS_ENOMEM. */
+/* Records a change of the record that the hub is reading. */
 int gs_hiding_note(struct gs_hub *hub, const struct gs_journal_change *change);
 
 /* Call this before choosing `ask->to`. It sets `ask->is_reordered`. Both functions fail like gs_change_write. */

@@ -31,7 +31,7 @@ enum {
 
 static const struct gs_slice no_id;
 
-int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner)) {
+void gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner)) {
     *hub = (struct gs_hub){.wake = wake};
     TAILQ_INIT(&hub->waiters[GS_WAITS_A_MOMENT]);
     TAILQ_INIT(&hub->waiters[GS_WAITS_FOR_REGIONS]);
@@ -41,16 +41,12 @@ int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *regi
     hub->watcher_count = WATCHERS;
     hub->caches.views = gs_hub_views_new();
     hub->scratch = malloc(sizeof *hub->scratch);
-    if (gs_tail_open(&hub->tail, gateway, region) != 0 || hub->watchers == NULL || hub->caches.views == NULL ||
-        hub->scratch == NULL) {
-        gs_hub_close(hub);
-        return GS_ENOMEM;
-    }
-    return 0;
+    gs_tail_open(&hub->tail, gateway, region);
 }
 
 static void empty_caches(struct gs_hub *hub) {
     gs_journal_close(&hub->caches.journal);
+    gs_shown_close(&hub->caches.backlog.facts);
     gs_hiding_reset(&hub->caches.hiding, hub->tail.position);
     gs_hub_views_clear(hub->caches.views);
     hub->caches = (struct gs_hub_caches){
@@ -71,9 +67,6 @@ void gs_hub_close(struct gs_hub *hub) {
 
 struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner) {
     struct gs_client *client = calloc(1, sizeof *client);
-    if (client == NULL) {
-        return NULL;
-    }
     client->hub = hub;
     client->principal = principal;
     client->owner = owner;
@@ -173,7 +166,6 @@ void gs_hub_leave(struct gs_hub *hub, struct gs_client *client) {
 }
 
 void gs_client_reply(struct gs_client *client, const struct gs_buffer *message) {
-    client->replies.failed = message->failed != 0 ? message->failed : client->replies.failed;
     gs_buffer_append(&client->replies, message->bytes, message->length);
     gs_buffer_byte(&client->replies, 0);
 }
@@ -198,37 +190,31 @@ static void mark(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct
     }
 }
 
-static int move_head(struct gs_hub *hub) {
+static void move_head(struct gs_hub *hub) {
     struct gs_buffer cursor = {0};
     gs_tail_write_cursor(&hub->tail, &cursor);
-    struct gs_live_position *head = cursor.failed != 0
-                                        ? NULL
-                                        : gs_live_position_new(hub->unlogged.tick, hub->tail.position + 1,
-                                                               gs_slice_make(cursor.bytes, cursor.length));
+    struct gs_live_position *head =
+        gs_live_position_new(hub->unlogged.tick, hub->tail.position + 1, gs_slice_make(cursor.bytes, cursor.length));
     gs_buffer_close(&cursor);
-    if (head == NULL) {
-        return GS_ENOMEM;
-    }
     gs_live_position_release(hub->head);
     hub->head = head;
-    return 0;
 }
 
 static int on_record(void *context) {
     struct gs_hub *hub = context;
     const struct gs_journal_record *summary = NULL;
     const bool is_late = gs_hub_is_late(hub);
-    int error = is_late && hub->head->position <= hub->tail.position ? move_head(hub) : 0; /* it shortens the scans */
-    error =
-        error != 0 ? error : gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, is_late, &summary);
+    if (is_late && hub->head->position <= hub->tail.position) {
+        move_head(hub); /* it shortens the scans */
+    }
+    int error = gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, is_late, &summary);
     for (uint32_t i = 0; error == 0 && i < summary->change_count; i++) {
         const struct gs_journal_change *change = &summary->changes[i];
         if (change->is_foreign) {
             continue;
         }
-        error =
-            gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
-        error = error != 0 ? error : gs_hiding_note(hub, change);
+        gs_recent_note(&hub->recent, change->hash, change->type, change->id, summary->position, change->version);
+        error = gs_hiding_note(hub, change);
         mark(hub, change->hash, change->type, change->id);
         mark(hub, change->type_hash, change->type, change->id);
     }
@@ -249,15 +235,12 @@ static void begin_run(struct gs_hub *hub) {
 }
 
 /* Starts at the end of the log, without data about earlier changes. */
-static int begin(struct gs_hub *hub) {
+static void begin(struct gs_hub *hub) {
     empty_caches(hub);
     gs_recent_begin(&hub->recent, hub->tail.position);
     gs_recent_begin(&hub->unlogged, hub->tail.position);
-    int error = move_head(hub);
-    if (error == 0) {
-        begin_run(hub);
-    }
-    return error;
+    move_head(hub);
+    begin_run(hub);
 }
 
 /* Resets all live queries, because their positions are no longer valid. */
@@ -273,14 +256,13 @@ static void reset_all(struct gs_hub *hub) {
 }
 
 /* Collects the changed volatile aggregates, which are not in the log. */
-static int take_names(struct gs_hub *hub) {
+static void take_names(struct gs_hub *hub) {
     struct gs_buffer names = {0};
-    int error = 0;
     if (gs_news_take_names(gs_gateway_news(hub->tail.gateway), &names)) {
         begin_run(hub);
         reset_all(hub); /* the missing names are unknown */
     }
-    for (size_t at = 0; at < names.length && error == 0;) {
+    for (size_t at = 0; at < names.length;) {
         const char *name = (const char *)names.bytes + at;
         const char *slash = strchr(name, '/');
         size_t length = strlen(name);
@@ -289,13 +271,12 @@ static int take_names(struct gs_hub *hub) {
             struct gs_slice type = gs_slice_make(name, (size_t)(slash - name));
             struct gs_slice id = gs_slice_make(slash + 1, length - type.length - 1);
             uint64_t hash = gs_recent_hash(&hub->recent, type, id);
-            error = gs_recent_note(&hub->unlogged, hash, type, id, hub->tail.position, 0);
+            gs_recent_note(&hub->unlogged, hash, type, id, hub->tail.position, 0);
             mark(hub, hash, type, id);
             mark(hub, gs_recent_hash(&hub->recent, type, no_id), type, id);
         }
     }
     gs_buffer_close(&names);
-    return error;
 }
 
 void gs_hub_wait(struct gs_hub *hub, struct gs_client *client, enum gs_client_wait waits) {
@@ -347,7 +328,8 @@ static int begin_read(struct gs_hub *hub) {
         error = error == 0 ? GS_EWENTBACK : error;
     }
     if (error == GS_EWENTBACK || (error == 0 && hub->head == NULL)) {
-        error = begin(hub);
+        begin(hub);
+        error = 0;
         reset_all(hub);
     } else if (error == 0 && hub->caches.generation != hub->tail.generation) {
         empty_caches(hub);
@@ -361,10 +343,11 @@ static int begin_read(struct gs_hub *hub) {
 static int read_on(struct gs_hub *hub, bool *ret_more) {
     uint64_t position = hub->tail.position;
     int error = gs_tail_read(&hub->tail, on_record, hub, ret_more);
-    error = error == 0 ? take_names(hub) : error;
+    if (error == 0) {
+        take_names(hub);
+    }
     if (hub->tail.position != position || hub->unlogged.tick != hub->head->tick) {
-        int failed = move_head(hub);
-        error = error == 0 ? failed : error;
+        move_head(hub);
     }
     return error;
 }

@@ -16,6 +16,7 @@
 #ifndef GS_NODE_STREAM_HUB_H
 #define GS_NODE_STREAM_HUB_H
 
+#include "node/service/live/backlog.h"
 #include "node/service/live/hiding.h"
 #include "node/service/live/live_query.h"
 #include "node/service/live/tail.h"
@@ -56,6 +57,7 @@ struct gs_client {
 struct gs_hub_caches {
     uint64_t generation; /* gs_history_generation */
     struct gs_journal journal;
+    struct gs_backlog backlog;
     struct gs_hiding hiding;
     struct gs_hub_views *views; /* states and change texts (views.c); owned */
 };
@@ -93,26 +95,24 @@ struct gs_hub {
 };
 
 /* Initializes the hub, which serves all live queries. It calls `wake` when a client has a message to read. `gateway`
- * and `region` are borrowed. Returns 0 or GS_ENOMEM. */
-int gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner));
+ * and `region` are borrowed. */
+void gs_hub_open(struct gs_hub *hub, struct gs_gateway *gateway, const char *region, void (*wake)(void *owner));
 void gs_hub_close(struct gs_hub *hub); /* all clients must have left */
 
-/* Adds a live stream's client to the hub, and borrows `principal`. Returns NULL when out of memory. */
+/* Adds a live stream's client to the hub, and borrows `principal`. */
 struct gs_client *gs_hub_join(struct gs_hub *hub, const struct gs_principal *principal, void *owner);
 void gs_hub_leave(struct gs_hub *hub, struct gs_client *client);
 
 /* Converts a client's message to a canonical value. Any thread may call it. */
 int gs_hub_parse(struct gs_slice message, bool packed, struct gs_buffer *out, struct gs_problem *problem);
 /* Handles a client's message, which is MessagePack if `packed` and otherwise JSON. An invalid message gets an error
- * reply. If `limited` is not NULL, a `subscribe` message is rejected with that problem. After GS_ENOMEM, the caller
- * must close the connection. */
-int gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
-                   const struct gs_problem *limited);
+ * reply. If `limited` is not NULL, a `subscribe` message is rejected with that problem. */
+void gs_hub_receive(struct gs_hub *hub, struct gs_client *client, struct gs_slice message, bool packed,
+                    const struct gs_problem *limited);
 
 /* Switches the client to the principal of a renewed token, which is borrowed. Queues the message `notice`, then ends
- * each live query that the new token does not permit, with an error message. After GS_ENOMEM, the caller must close the
- * connection. */
-int gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice);
+ * each live query that the new token does not permit, with an error message. */
+void gs_client_renew(struct gs_client *client, const struct gs_principal *principal, struct gs_slice notice);
 
 /* Reads new records and wakes the affected clients. Returns the milliseconds until the next call is due, or 0 if it is
  * due only after the next change notification. */

@@ -1,5 +1,9 @@
 #include "node/service/live/journal.h"
 
+#include "node/model/event_types.h"
+
+#include <globalstate/expiry.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,7 +42,7 @@ const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal
     return record != NULL && record->position == position ? record : NULL;
 }
 
-/* A summary with room for the changes, the events and then their names. NULL when out of memory. */
+/* A summary with room for the changes, the events and then their names. */
 static struct gs_journal_record *allocate(const struct gs_past_record *record, bool with_events) {
     uint32_t count = 0;
     size_t bytes = sizeof(struct gs_journal_record);
@@ -53,17 +57,15 @@ static struct gs_journal_record *allocate(const struct gs_past_record *record, b
         }
     }
     struct gs_journal_record *summary = malloc(bytes);
-    if (summary != NULL) {
-        *summary = (struct gs_journal_record){.position = record->position,
-                                              .origin = record->head.origin,
-                                              .first_seq = record->head.first_seq,
-                                              .prefix = gs_cursor_prefix(&record->head.hash),
-                                              .previous_prefix = gs_cursor_prefix(&record->head.prev_hash),
-                                              .event_count = record->head.count,
-                                              .change_count = count,
-                                              .bytes = bytes};
-        summary->events = with_events ? (struct gs_journal_event *)(summary->changes + count) : NULL;
-    }
+    *summary = (struct gs_journal_record){.position = record->position,
+                                          .origin = record->head.origin,
+                                          .first_seq = record->head.first_seq,
+                                          .prefix = gs_cursor_prefix(&record->head.hash),
+                                          .previous_prefix = gs_cursor_prefix(&record->head.prev_hash),
+                                          .event_count = record->head.count,
+                                          .change_count = count,
+                                          .bytes = bytes};
+    summary->events = with_events ? (struct gs_journal_event *)(summary->changes + count) : NULL;
     return summary;
 }
 
@@ -105,6 +107,10 @@ static int fill(struct gs_journal_record *summary, const struct gs_recent *recen
             next->type_hash = gs_recent_hash(recent, next->type, (struct gs_slice){0});
             error = gs_version_number_read(&versions, &next->version);
             error = error == 0 ? gs_version_vector_read(&versions, &vector) : error;
+            next->clock = record->events[i].clock;
+            next->is_plain = vector.count == 1 && gs_event_type_has(record->events[i].event_type, GS_EVENTS_PLAY) &&
+                             !change->delta.erases && !gs_delta_changes_expiry(&change->delta) &&
+                             !gs_past_is_copy(cursor->past, &record->head.origin, record->events[i].seq);
         }
     }
     gs_version_vector_close(&vector);
@@ -118,8 +124,8 @@ int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, c
         journal->records =
             (struct gs_journal_record **)calloc(GS_JOURNAL_RECORDS_MAX, sizeof(struct gs_journal_record *));
     }
-    struct gs_journal_record *summary = journal->records != NULL ? allocate(record, with_events) : NULL;
-    int error = summary != NULL ? fill(summary, recent, cursor) : GS_ENOMEM;
+    struct gs_journal_record *summary = allocate(record, with_events);
+    int error = fill(summary, recent, cursor);
     if (error != 0) {
         free(summary);
         return error;

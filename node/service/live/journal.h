@@ -16,10 +16,14 @@ enum { GS_JOURNAL_RECORDS_MAX = 65536, GS_JOURNAL_BYTES_MAX = 16 * 1024 * 1024 }
 struct gs_journal_change {
     uint64_t hash, type_hash; /* gs_recent_hash of the aggregate, and of its type alone */
     uint64_t version;         /* the aggregate's version after the change */
+    gs_hlc clock;             /* the event's timestamp */
     struct gs_slice type, id; /* both point into the enclosing gs_journal_record */
     uint32_t event;           /* the event's index in the record */
     uint32_t part;            /* the change's index in the event */
     bool is_foreign;          /* the aggregate belongs to another shard, so no live query receives the change */
+    /* An ordinary write that leaves the expiry time alone, to an aggregate that only one origin has changed. It cannot
+     * be a late write, so the aggregate was not hidden before it (hiding.h). */
+    bool is_plain;
 };
 
 /* What a change message says about an event. Both names point into the enclosing gs_journal_record. */
@@ -65,8 +69,8 @@ void gs_journal_follow_erasures(struct gs_journal *journal, uint64_t generation)
 const struct gs_journal_record *gs_journal_find(const struct gs_journal *journal, uint64_t position);
 
 /* Caches a summary of which aggregates the cursor's record changed, and hashes their names with the key of `recent`.
- * `ret_summary` is borrowed until the next call. Returns 0, GS_ENOMEM, or a decoding error if the record's list of
- * versions is damaged. */
+ * `ret_summary` is borrowed until the next call. Returns 0 or a decoding error if the record's list of versions is
+ * damaged. */
 int gs_journal_add(struct gs_journal *journal, const struct gs_recent *recent, const struct gs_event_cursor *cursor,
                    bool with_events, const struct gs_journal_record **ret_summary);
 

@@ -149,32 +149,30 @@ static void free_listener(struct gs_listener *listener) {
     free(listener);
 }
 
-static int handle_input(struct gs_listener *listener) {
+static void handle_input(struct gs_listener *listener) {
     struct gs_hub *hub = &listener->all->hub;
     struct input *input = STAILQ_FIRST(&listener->inputs);
     const struct gs_slice bytes = gs_slice_make(input->bytes, input->length);
-    int error = 0;
     STAILQ_REMOVE_HEAD(&listener->inputs, link);
     if (input->credentials != NULL) {
         struct gs_credentials *previous = listener->credentials;
         listener->credentials = input->credentials;
         input->credentials = previous;
-        error = gs_client_renew(listener->client, gs_credentials_principal(listener->credentials), bytes);
+        gs_client_renew(listener->client, gs_credentials_principal(listener->credentials), bytes);
     } else {
-        error = gs_hub_receive(hub, listener->client, bytes, listener->packed,
-                               input->limited.code != 0 ? &input->limited : NULL);
+        gs_hub_receive(hub, listener->client, bytes, listener->packed,
+                       input->limited.code != 0 ? &input->limited : NULL);
     }
     atomic_fetch_sub(&listener->backlog, sizeof *input + input->length);
     free_input(input);
-    return error;
 }
 
 /* Replies come first, then the client's messages, then changes. 1: there may be more; 0: there is not; or an error. */
 static int step(struct gs_listener *listener, struct gs_outbox *batch) {
     struct gs_buffer *json = &listener->all->json;
     if (listener->client->replies.length == 0 && !STAILQ_EMPTY(&listener->inputs)) {
-        int error = handle_input(listener);
-        return error != 0 ? error : 1;
+        handle_input(listener);
+        return 1;
     }
     if (!gs_client_has_more(listener->client)) {
         return 0;
@@ -198,9 +196,6 @@ static int step(struct gs_listener *listener, struct gs_outbox *batch) {
 static int build_batch(struct gs_listener *listener, struct gs_outbox *batch) {
     if (listener->client == NULL) {
         listener->client = gs_hub_join(&listener->all->hub, gs_credentials_principal(listener->credentials), listener);
-    }
-    if (listener->client == NULL) {
-        return GS_ENOMEM;
     }
     listener->client->account = listener->account;
     int result = 1;
@@ -358,10 +353,7 @@ static void on_changes(void *context) {
 
 struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)(void *context), void *context) {
     struct gs_listeners *all = calloc(1, sizeof *all);
-    if (all == NULL || gs_hub_open(&all->hub, service->gateway, service->region, make_due) != 0) {
-        free(all);
-        return NULL;
-    }
+    gs_hub_open(&all->hub, service->gateway, service->region, make_due);
     all->service = service;
     all->notify = notify;
     all->context = context;
@@ -431,15 +423,13 @@ static void post_and_unlock(struct gs_listener *listener) {
 struct gs_listener *gs_listener_open(struct gs_listeners *listeners, struct gs_credentials *credentials, bool packed,
                                      void *owner) {
     struct gs_listener *listener = calloc(1, sizeof *listener);
-    if (listener != NULL) {
-        listener->all = listeners;
-        listener->owner = owner;
-        listener->packed = packed;
-        listener->account = gs_credentials_account(credentials);
-        listener->credentials = gs_credentials_retain(credentials);
-        STAILQ_INIT(&listener->received);
-        STAILQ_INIT(&listener->inputs);
-    }
+    listener->all = listeners;
+    listener->owner = owner;
+    listener->packed = packed;
+    listener->account = gs_credentials_account(credentials);
+    listener->credentials = gs_credentials_retain(credentials);
+    STAILQ_INIT(&listener->received);
+    STAILQ_INIT(&listener->inputs);
     return listener;
 }
 
@@ -459,10 +449,8 @@ void gs_listener_close(struct gs_listener *listener) {
 
 static struct input *new_input(struct gs_slice bytes) {
     struct input *input = malloc(sizeof *input + bytes.length);
-    if (input != NULL) {
-        *input = (struct input){.length = bytes.length};
-    }
-    if (input != NULL && bytes.length > 0) {
+    *input = (struct input){.length = bytes.length};
+    if (bytes.length > 0) {
         memcpy(input->bytes, bytes.bytes, bytes.length);
     }
     return input;
@@ -475,24 +463,16 @@ static void post_input(struct gs_listener *listener, struct input *input) {
     post_and_unlock(listener);
 }
 
-int gs_listener_receive(struct gs_listener *listener, struct gs_slice message, const struct gs_problem *limited) {
+void gs_listener_receive(struct gs_listener *listener, struct gs_slice message, const struct gs_problem *limited) {
     struct input *input = new_input(message);
-    if (input == NULL) {
-        return GS_ENOMEM;
-    }
     input->limited = limited != NULL ? *limited : input->limited;
     post_input(listener, input);
-    return 0;
 }
 
-int gs_listener_renew(struct gs_listener *listener, struct gs_credentials *credentials, struct gs_slice notice) {
+void gs_listener_renew(struct gs_listener *listener, struct gs_credentials *credentials, struct gs_slice notice) {
     struct input *input = new_input(notice);
-    if (input == NULL) {
-        return GS_ENOMEM;
-    }
     input->credentials = gs_credentials_retain(credentials);
     post_input(listener, input);
-    return 0;
 }
 
 bool gs_listener_is_full(const struct gs_listener *listener) {

@@ -17,8 +17,8 @@ struct gs_listeners;
 enum { GS_LISTENER_BACKLOG_MAX = 262144 /* bytes of the client's messages that the hub has not handled */ };
 
 /* Starts the thread that serves live queries. That thread calls `notify` with a lock held, and `notify` must schedule a
- * call of gs_listeners_collect. `service` is borrowed, and can have only one gs_listeners. Returns NULL if memory runs
- * out or the thread cannot start. */
+ * call of gs_listeners_collect. `service` is borrowed, and can have only one gs_listeners. Returns NULL if the thread
+ * cannot start. */
 struct gs_listeners *gs_listeners_new(struct gs_service *service, void (*notify)(void *context), void *context);
 /* Ends the thread that serves live queries. The call may be repeated. NULL is allowed. */
 void gs_listeners_stop(struct gs_listeners *listeners);
@@ -29,19 +29,19 @@ void gs_listeners_free(struct gs_listeners *listeners);
 void gs_listeners_collect(struct gs_listeners *listeners, void (*wake)(void *owner));
 
 /* Creates the listener for one connection, and takes a reference to `credentials`. If `packed` is set, all messages are
- * MessagePack instead of JSON. Returns NULL when out of memory. */
+ * MessagePack instead of JSON. */
 struct gs_listener *gs_listener_open(struct gs_listeners *listeners, struct gs_credentials *credentials, bool packed,
                                      void *owner);
 /* NULL is allowed. */
 void gs_listener_close(struct gs_listener *listener);
 
 /* Queues a copy of a client's message for the thread that serves live queries. If `limited` is not NULL, a `subscribe`
- * message is rejected with that problem. Returns 0 or GS_ENOMEM. */
-int gs_listener_receive(struct gs_listener *listener, struct gs_slice message, const struct gs_problem *limited);
+ * message is rejected with that problem. */
+void gs_listener_receive(struct gs_listener *listener, struct gs_slice message, const struct gs_problem *limited);
 /* Replaces the listener's credentials, and takes a reference to the new ones. Once the client's earlier messages are
  * handled, its live queries are checked against the new credentials, and it is sent a copy of the JSON message
- * `notice`. Returns 0 or GS_ENOMEM. */
-int gs_listener_renew(struct gs_listener *listener, struct gs_credentials *credentials, struct gs_slice notice);
+ * `notice`. */
+void gs_listener_renew(struct gs_listener *listener, struct gs_credentials *credentials, struct gs_slice notice);
 /* Returns true if too many of the client's messages are waiting to be handled. The caller must then stop reading from
  * the connection until gs_listeners_collect wakes it. */
 bool gs_listener_is_full(const struct gs_listener *listener);

@@ -89,9 +89,8 @@ static bool read_text(struct gs_slice value, size_t max, struct gs_slice *ret_te
     return value.bytes != NULL && reader.error == 0;
 }
 
-static int keep(struct gs_live_query *query, struct gs_slice text, struct gs_slice *ret_copy) {
+static void keep(struct gs_live_query *query, struct gs_slice text, struct gs_slice *ret_copy) {
     *ret_copy = gs_slice_make(gs_arena_copy(&query->arena, text.bytes, text.length), text.length);
-    return ret_copy->bytes == NULL ? GS_ENOMEM : 0;
 }
 
 /* What follows the name of the type: "id", where "*" is all of them, or "prefix". */
@@ -124,8 +123,10 @@ static int read_selector(struct gs_slice value, uint32_t index, const struct gs_
     int error = gs_members_read(value, prefix, names, 3, members, problem);
     error = error == 0 ? gs_member_name(members[0], prefix, names[0], &selector->type, problem) : error;
     error = error == 0 ? read_id(members[1], members[2], prefix, selector, problem) : error;
-    error = error == 0 ? keep(query, selector->type, &selector->type) : error;
-    error = error == 0 ? keep(query, selector->id, &selector->id) : error;
+    if (error == 0) {
+        keep(query, selector->type, &selector->type);
+        keep(query, selector->id, &selector->id);
+    }
     if (error == 0 && !covers(principal, selector)) {
         error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
     }
@@ -153,7 +154,6 @@ static int read_aggregates(struct gs_slice value, const struct gs_principal *pri
     if (error == 0) {
         query->selectors = gs_arena_alloc(&query->arena, count * sizeof *query->selectors);
         query->by_hash = gs_arena_alloc(&query->arena, count * sizeof(struct gs_selector *));
-        error = query->selectors == NULL || query->by_hash == NULL ? GS_ENOMEM : 0;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         query->selectors[i] = (struct gs_selector){0};
@@ -172,14 +172,13 @@ static int read_fields(struct gs_slice value, struct gs_live_query *query, struc
     }
     if (error == 0) {
         query->fields = gs_arena_alloc(&query->arena, count * sizeof *query->fields);
-        error = query->fields == NULL ? GS_ENOMEM : 0;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_slice field = {0};
         if (!read_text(gs_skip_value(&reader), FIELD_MAX, &field) || field.length == 0 || field.bytes[0] != '/') {
             return gs_problem_set(problem, GS_EINVAL, "/fields", "must be paths like \"/hp\"");
         }
-        error = keep(query, field, &query->fields[i]);
+        keep(query, field, &query->fields[i]);
         query->field_count = i + 1;
     }
     return error;
@@ -211,15 +210,16 @@ static int read_show(struct gs_slice value, struct gs_live_query *query, struct 
     if (error == 0) {
         show->items = gs_arena_alloc(arena, count * sizeof *show->items);
         show->paths = gs_arena_alloc(arena, count * sizeof *show->paths);
-        error = show->items == NULL || show->paths == NULL ? GS_ENOMEM : 0;
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_slice text = {0};
         error = read_text(gs_skip_value(&reader), SIZE_MAX, &text) && text.length > 0 ? 0 : GS_EINVAL;
-        error = error == 0 ? keep(query, text, &text) : error;
+        if (error == 0) {
+            keep(query, text, &text);
+        }
         error = error == 0 ? gs_field_parse(text, arena, &show->items[i]) : error;
         error = error == 0 ? gs_path_parse(text, arena, &show->paths[i]) : error;
-        if (error != 0 && error != GS_ENOMEM) {
+        if (error != 0) {
             return gs_problem_set(problem, GS_EINVAL, "/show", "must be JSON Pointers like \"/bag/iron\"");
         }
     }
@@ -278,9 +278,6 @@ static int read_since(struct gs_slice value, const char *member, struct gs_live_
         return 0;
     }
     query->since = malloc(sizeof *query->since);
-    if (query->since == NULL) {
-        return GS_ENOMEM;
-    }
     if (!read_text(value, GS_CURSOR_MAX, &text) || !gs_cursor_parse(text, query->since)) {
         return gs_problem_set(problem, GS_EINVAL, member, "is not a cursor issued by a node");
     }
@@ -302,9 +299,6 @@ int gs_live_query_read(struct gs_slice value, const struct gs_principal *princip
     static const char *const names[] = {"id", "aggregates", "content", "fields", "since", "show", "page"};
     struct gs_slice members[7];
     struct gs_live_query *query = calloc(1, sizeof *query);
-    if (query == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for a live query");
-    }
     gs_arena_expect(&query->arena, sizeof(struct gs_selector) + GS_ID_BYTES_MAX); /* usually one aggregate */
     int error = gs_members_read(value, "", names, 7, members, problem);
     error = error == 0 ? read_name(members[0], query, problem) : error;
@@ -325,7 +319,7 @@ int gs_live_query_read(struct gs_slice value, const struct gs_principal *princip
     }
     if (error != 0) {
         gs_live_query_free(query);
-        return error == GS_ENOMEM ? gs_problem_set(problem, error, NULL, "out of memory for a live query") : error;
+        return error;
     }
     query->is_player = principal->player;
     if (query->is_player) {

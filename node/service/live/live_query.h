@@ -49,7 +49,7 @@ struct gs_live_position {
     size_t length;
     char cursor[];
 };
-/* Returns a position with one reference, or NULL when out of memory. */
+/* Returns a position with one reference. */
 struct gs_live_position *gs_live_position_new(uint64_t tick, uint64_t position, struct gs_slice cursor);
 struct gs_live_position *gs_live_position_retain(struct gs_live_position *place);
 void gs_live_position_release(struct gs_live_position *place); /* NULL is allowed */
@@ -68,7 +68,7 @@ struct gs_shown {
     } * items;
     uint32_t capacity, count;
 };
-int gs_shown_put(struct gs_shown *shown, const struct gs_shown_item *item); /* returns 0 or GS_ENOMEM */
+void gs_shown_put(struct gs_shown *shown, const struct gs_shown_item *item);
 /* Returns the item with this hash, or NULL. The item is valid until the next gs_shown_put. */
 const struct gs_shown_item *gs_shown_find(const struct gs_shown *shown, uint64_t hash);
 void gs_shown_close(struct gs_shown *shown);
@@ -111,6 +111,9 @@ struct gs_live_query {
     struct gs_cursor *since; /* the cursor to resume from, during GS_STEP_WAIT; owned */
     /* during GS_STEP_WAIT, the iteration of the stream loop (hub.h) that found `since` beyond the log's end, or 0 */
     uint64_t doubted_iteration;
+    /* the iteration in which the query resumed from another region's cursor, or 0; older views can lack what it knows
+     */
+    uint64_t moved_iteration;
     bool from_now; /* the client sent "since":"now", so the first snapshot has a cursor but no states */
     /* The node's count of change notifications (gs_news_count) when the client subscribed, or when the player lost
      * access to a volatile aggregate. It is used to find where the log ended at that moment. */
@@ -124,9 +127,10 @@ struct gs_live_query {
     /* volatile changes were missed, so the query is reset once it has sent the log up to `round_end` */
     bool volatile_is_stale;
     uint64_t served_iteration; /* the hub's iteration in which the query last fell behind or sent a message */
-    uint32_t events_begun;     /* the number of events of which at least one change was sent */
-    gs_origin last_origin;     /* the origin of the last event that `events_begun` has counted */
-    uint64_t last_seq;         /* the sequence number of the last event that `events_begun` has counted */
+    uint32_t unindexed;    /* the changes since it last caught up that needed a lookup in the store (gs_scan_index) */
+    uint32_t events_begun; /* the number of events of which at least one change was sent */
+    gs_origin last_origin; /* the origin of the last event that `events_begun` has counted */
+    uint64_t last_seq;     /* the sequence number of the last event that `events_begun` has counted */
     /* The log position at which a query that is catching up next sends its pending volatile changes, so that a busy log
      * cannot delay them forever. It is 0 until catching up begins. */
     uint64_t round_end;

@@ -7,12 +7,9 @@ enum { SHOWN_FIRST = 16 };
 
 struct gs_live_position *gs_live_position_new(uint64_t tick, uint64_t position, struct gs_slice cursor) {
     struct gs_live_position *place = malloc(sizeof *place + cursor.length + 1);
-    if (place != NULL) {
-        *place =
-            (struct gs_live_position){.references = 1, .tick = tick, .position = position, .length = cursor.length};
-        memcpy(place->cursor, cursor.bytes, cursor.length);
-        place->cursor[cursor.length] = '\0';
-    }
+    *place = (struct gs_live_position){.references = 1, .tick = tick, .position = position, .length = cursor.length};
+    memcpy(place->cursor, cursor.bytes, cursor.length);
+    place->cursor[cursor.length] = '\0';
     return place;
 }
 
@@ -36,13 +33,10 @@ static struct gs_shown_item *slot(const struct gs_shown *shown, uint64_t hash) {
     return &shown->items[at];
 }
 
-static int widen(struct gs_shown *shown) {
+static void widen(struct gs_shown *shown) {
     struct gs_shown wider = {.capacity = shown->capacity == 0 ? SHOWN_FIRST : shown->capacity * 2,
                              .count = shown->count};
     wider.items = calloc(wider.capacity, sizeof *wider.items);
-    if (wider.items == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < shown->capacity; i++) {
         if (shown->items[i].hash != 0) {
             *slot(&wider, shown->items[i].hash) = shown->items[i];
@@ -50,17 +44,15 @@ static int widen(struct gs_shown *shown) {
     }
     free(shown->items);
     *shown = wider;
-    return 0;
 }
 
-int gs_shown_put(struct gs_shown *shown, const struct gs_shown_item *item) {
-    if (shown->count * 4 >= shown->capacity * 3 && widen(shown) != 0) {
-        return GS_ENOMEM;
+void gs_shown_put(struct gs_shown *shown, const struct gs_shown_item *item) {
+    if (shown->count * 4 >= shown->capacity * 3) {
+        widen(shown);
     }
     struct gs_shown_item *own = slot(shown, item->hash);
     shown->count += own->hash == 0 ? 1 : 0;
     *own = *item;
-    return 0;
 }
 
 const struct gs_shown_item *gs_shown_find(const struct gs_shown *shown, uint64_t hash) {

@@ -2,8 +2,6 @@
 
 #include "node/base/clock.h"
 
-#include <globalstate/error.h>
-
 #include <stdlib.h>
 #include <string.h>
 
@@ -50,29 +48,19 @@ void gs_player_sockets_probe(const struct gs_player_socket *socket, void (*wake)
 
 static struct gs_socket_group *add_group(struct gs_table *players, struct gs_slice subject) {
     struct gs_socket_group *group = calloc(1, sizeof *group + subject.length);
-    if (group == NULL) {
-        return NULL;
-    }
     group->entry.key = gs_slice_make(memcpy(group->subject, subject.bytes, subject.length), subject.length);
     TAILQ_INIT(&group->sockets);
-    if (gs_table_insert(players, &group->entry) != 0) {
-        free(group);
-        return NULL;
-    }
+    gs_table_insert(players, &group->entry);
     return group;
 }
 
-int gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
-                          void *owner) {
+void gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
+                           void *owner) {
     struct gs_socket_group *group = (struct gs_socket_group *)gs_table_find(players, subject);
     group = group != NULL ? group : add_group(players, subject);
-    if (group == NULL) {
-        return GS_ENOMEM;
-    }
     *socket = (struct gs_player_socket){.group = group, .owner = owner};
     TAILQ_INSERT_TAIL(&group->sockets, socket, link);
     group->count++;
-    return 0;
 }
 
 void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket *socket) {

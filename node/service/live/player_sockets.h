@@ -24,9 +24,9 @@ struct gs_player_socket {
 /* If the player has `limit` sockets, returns the owner of the one that has been silent longest among those that have
  * not responded to probes. Returns NULL if there is none. */
 void *gs_player_sockets_find_surplus(const struct gs_table *players, struct gs_slice subject, uint32_t limit);
-/* Adds `socket` to the sockets of the player `subject`. Returns 0 or GS_ENOMEM. */
-int gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
-                          void *owner);
+/* Adds `socket` to the sockets of the player `subject`. */
+void gs_player_sockets_add(struct gs_table *players, struct gs_slice subject, struct gs_player_socket *socket,
+                           void *owner);
 /* Sets `needs_ping` in each socket of the same player that has no recent probe, and calls `wake` with its owner. */
 void gs_player_sockets_probe(const struct gs_player_socket *socket, void (*wake)(void *owner));
 void gs_player_sockets_remove(struct gs_table *players, struct gs_player_socket *socket);

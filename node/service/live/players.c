@@ -162,9 +162,6 @@ static int record_loss_by_rules(struct gs_hub *hub, struct gs_selector *selector
     }
     const struct gs_access_loss loss = {.version = point.version};
     selector->loss = gs_arena_alloc(&query->arena, sizeof loss);
-    if (selector->loss == NULL) {
-        return GS_ENOMEM;
-    }
     *selector->loss = loss;
     if (!query->ends_at_position) {
         query->now_news = 0;

@@ -29,8 +29,8 @@
  * wakes the affected clients. */
 void gs_players_take_reports(struct gs_hub *hub);
 /* Applies reported changes of read permissions and access rules to a player's query, before its next message is built.
- * Returns 0, GS_ENOMEM, GS_EACCESS if the query must end, or GS_EBUSY if the caller must retry shortly, which includes
- * the case that the query was reset. */
+ * Returns 0, GS_EACCESS if the query must end, or GS_EBUSY if the caller must retry shortly, which includes the case
+ * that the query was reset. */
 int gs_players_review(struct gs_hub *hub, struct gs_live_query *query);
 /* Returns the player's reported loss of read access to the aggregate, or NULL. The query owns the result. */
 const struct gs_access_loss *gs_players_find_loss(const struct gs_live_query *query, struct gs_slice type,
@@ -44,14 +44,14 @@ bool gs_players_reached_loss(const struct gs_hub *hub, struct gs_live_query *que
 void gs_players_note_sent(const struct gs_hub *hub, struct gs_live_query *query, struct gs_slice type,
                           struct gs_slice id, const struct gs_view *view);
 /* Checks that the player may read the change that is about to be sent. Returns 0 if so, or if the client is not a
- * player. Otherwise returns GS_EACCESS, GS_ENOMEM, or GS_EBUSY if the caller must retry, for example because
- * permissions have changed since gs_players_review. */
+ * player. Otherwise returns GS_EACCESS, or GS_EBUSY if the caller must retry, for example because permissions have
+ * changed since gs_players_review. */
 int gs_players_check_change(struct gs_hub *hub, struct gs_live_query *query, const struct gs_change_ask *ask);
 /* Schedules a new check of the player's read access if the query has encountered an erased aggregate and has since
  * caught up. */
 void gs_players_follow_erasure(struct gs_hub *hub, struct gs_live_query *query);
 /* Checks that the player may still read every aggregate of the query. Returns 0 if so, or if the query can continue up
- * to the known point at which access was lost. Otherwise returns GS_EACCESS, GS_EBUSY (retry shortly) or GS_ENOMEM. */
+ * to the known point at which access was lost. Otherwise returns GS_EACCESS or GS_EBUSY (retry shortly). */
 int gs_players_check_all(struct gs_hub *hub, struct gs_live_query *query);
 
 #endif

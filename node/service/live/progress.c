@@ -10,18 +10,14 @@ void gs_live_progress_close(struct gs_live_progress *progress) {
     *progress = (struct gs_live_progress){0};
 }
 
-int gs_live_progress_copy(const struct gs_live_progress *progress, struct gs_live_progress *ret_copy) {
+void gs_live_progress_copy(const struct gs_live_progress *progress, struct gs_live_progress *ret_copy) {
     struct gs_origin_progress *origins = calloc(progress->origin_count + 1, sizeof *origins);
-    if (origins == NULL) {
-        return GS_ENOMEM;
-    }
     if (progress->origin_count > 0) {
         memcpy(origins, progress->origins, progress->origin_count * sizeof *origins);
     }
     *ret_copy = *progress;
     ret_copy->origins = origins;
     ret_copy->origin_capacity = progress->origin_count + 1;
-    return 0;
 }
 
 static struct gs_origin_progress *find(const struct gs_live_progress *progress, const gs_origin *origin) {
@@ -40,8 +36,9 @@ const struct gs_origin_progress *gs_live_progress_find(const struct gs_live_prog
 
 struct gs_origin_progress *gs_live_progress_add(struct gs_live_progress *progress, const gs_origin *origin) {
     struct gs_origin_progress *entry = find(progress, origin);
-    if (entry == NULL && gs_array_grow(NULL, (void *)&progress->origins, progress->origin_count,
-                                       &progress->origin_capacity, ORIGINS_FIRST, sizeof *entry) == 0) {
+    if (entry == NULL) {
+        gs_array_grow(NULL, (void *)&progress->origins, progress->origin_count, &progress->origin_capacity,
+                      ORIGINS_FIRST, sizeof *entry);
         entry = &progress->origins[progress->origin_count++];
         *entry = (struct gs_origin_progress){.origin = *origin};
     }
@@ -64,15 +61,12 @@ static void raise_passed(struct gs_origin_progress *entry, uint64_t seq, uint32_
     }
 }
 
-int gs_live_progress_pass_heads(struct gs_live_progress *progress, const struct gs_causal_head *heads, uint32_t count) {
+void gs_live_progress_pass_heads(struct gs_live_progress *progress, const struct gs_causal_head *heads,
+                                 uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         struct gs_origin_progress *entry = gs_live_progress_add(progress, &heads[i].origin);
-        if (entry == NULL) {
-            return GS_ENOMEM;
-        }
         raise_passed(entry, heads[i].seq, heads[i].prefix);
     }
-    return 0;
 }
 
 void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position) {
@@ -89,11 +83,8 @@ void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position)
     }
 }
 
-int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index) {
+void gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index) {
     struct gs_origin_progress *entry = gs_live_progress_add(progress, &record->origin);
-    if (entry == NULL) {
-        return GS_ENOMEM;
-    }
     bool whole = index >= record->change_count;
     uint32_t event = whole ? record->event_count : record->changes[index].event;
     uint32_t before = progress->event < record->event_count ? progress->event : record->event_count;
@@ -105,14 +96,13 @@ int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_jou
     raise_passed(entry, record->first_seq + event - 1, record->prefix);
     if (whole) {
         gs_live_progress_skip(progress, record->position + 1);
-        return 0;
+        return;
     }
     if (record->first_seq + event == entry->passed + 1 && record->changes[index].part > entry->parts) {
         entry->parts = record->changes[index].part;
     }
     progress->event = event > before ? event : before;
     progress->index = index;
-    return 0;
 }
 
 void gs_live_progress_restart_window(struct gs_live_progress *progress) {
@@ -122,18 +112,14 @@ void gs_live_progress_restart_window(struct gs_live_progress *progress) {
     }
 }
 
-int gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end, const struct gs_causal_head *heads,
-                                 uint32_t head_count) {
+void gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end, const struct gs_causal_head *heads,
+                                  uint32_t head_count) {
     for (uint32_t i = 0; i < head_count; i++) {
         struct gs_origin_progress *entry = gs_live_progress_add(progress, &heads[i].origin);
-        if (entry == NULL) {
-            return GS_ENOMEM;
-        }
         entry->limit = heads[i].seq;
         entry->limit_prefix = heads[i].prefix;
     }
     progress->window_end = end;
     progress->window++;
     gs_live_progress_restart_window(progress);
-    return 0;
 }

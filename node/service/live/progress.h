@@ -41,11 +41,10 @@ struct gs_live_progress {
 };
 
 void gs_live_progress_close(struct gs_live_progress *progress);
-/* Copies `progress` to `ret_copy`, which the caller must close. Returns 0 or GS_ENOMEM. */
-int gs_live_progress_copy(const struct gs_live_progress *progress, struct gs_live_progress *ret_copy);
+/* Copies `progress` to `ret_copy`, which the caller must close. */
+void gs_live_progress_copy(const struct gs_live_progress *progress, struct gs_live_progress *ret_copy);
 
-/* Returns the origin's entry, which is added if necessary, or NULL when out of memory. The pointer is valid until
- * another entry is added. */
+/* Returns the origin's entry, which is added if necessary. The pointer is valid until another entry is added. */
 struct gs_origin_progress *gs_live_progress_add(struct gs_live_progress *progress, const gs_origin *origin);
 /* Returns NULL if the origin has no entry. */
 const struct gs_origin_progress *gs_live_progress_find(const struct gs_live_progress *progress,
@@ -56,17 +55,17 @@ const struct gs_origin_progress *gs_live_progress_find(const struct gs_live_prog
 bool gs_live_progress_has(const struct gs_live_progress *progress, const struct gs_journal_record *record,
                           const struct gs_journal_change *change);
 /* Marks the changes of `record` before `index` as sent or skipped. `record` must be the one at progress->position. If
- * no change remains, the progress moves to the next record. Returns 0 or GS_ENOMEM. */
-int gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index);
-/* Marks each origin's events up to its head as sent or skipped. Returns 0 or GS_ENOMEM. */
-int gs_live_progress_pass_heads(struct gs_live_progress *progress, const struct gs_causal_head *heads, uint32_t count);
+ * no change remains, the progress moves to the next record. */
+void gs_live_progress_pass(struct gs_live_progress *progress, const struct gs_journal_record *record, uint32_t index);
+/* Marks each origin's events up to its head as sent or skipped. */
+void gs_live_progress_pass_heads(struct gs_live_progress *progress, const struct gs_causal_head *heads, uint32_t count);
 /* Advances the progress to the beginning of the log record at `position`. */
 void gs_live_progress_skip(struct gs_live_progress *progress, uint64_t position);
 
 /* Opens a merge window: a range of the log in which an aggregate's changes are sent as one. The range ends before the
- * record `end`, and `heads` has each origin's last event up to there. Returns 0 or GS_ENOMEM. */
-int gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end, const struct gs_causal_head *heads,
-                                 uint32_t head_count);
+ * record `end`, and `heads` has each origin's last event up to there. */
+void gs_live_progress_open_window(struct gs_live_progress *progress, uint64_t end, const struct gs_causal_head *heads,
+                                  uint32_t head_count);
 /* Moves the start of the open merge window (the log range whose changes are merged) to the current position. A resumed
  * query then does not assume that the changes sent so far covered the rest of the range. */
 void gs_live_progress_restart_window(struct gs_live_progress *progress);

@@ -37,31 +37,28 @@ static void add_selected(struct search *search, const struct gs_pipeline *pipeli
 }
 
 /* The hub reports invalid messages. The request queue of a live query has the type "*", which no aggregate can have. */
-int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
-                         bool packed, struct gs_message_handler handler) {
+void gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                          bool packed, struct gs_message_handler handler) {
     struct search search = {0};
     struct gs_buffer parsed = {0};
     struct gs_problem problem;
-    int error = gs_hub_parse(message, packed, &parsed, &problem);
-    if (error == 0) {
+    if (gs_hub_parse(message, packed, &parsed, &problem) == 0) {
         const struct gs_slice value = gs_slice_make(parsed.bytes, parsed.length);
         const struct gs_slice body = gs_map_get(value, "subscribe");
         const struct gs_slice id = body.length > 0 ? gs_map_text(body, "id") : gs_map_text(value, "unsubscribe");
         if (gs_id_valid(id)) {
             add_name(&search, gs_text_slice("*"), id);
         }
-        error = body.length > 0 ? gs_live_query_read(body, gs_caller_principal(caller), &search.query, &problem) : 0;
+        if (body.length > 0) {
+            (void)gs_live_query_read(body, gs_caller_principal(caller), &search.query, &problem);
+        }
     }
     if (search.query != NULL) {
         add_selected(&search, pipeline);
     }
-    error = error == GS_ENOMEM ? error : search.names.failed;
-    if (error == 0) {
-        error = gs_pipeline_defer(pipeline, caller, message, (const void *)search.names.bytes,
-                                  (uint32_t)(search.names.length / sizeof(struct gs_read_key)), handler);
-    }
+    gs_pipeline_defer(pipeline, caller, message, (const void *)search.names.bytes,
+                      (uint32_t)(search.names.length / sizeof(struct gs_read_key)), handler);
     gs_live_query_free(search.query);
     gs_buffer_close(&search.names);
     gs_buffer_close(&parsed);
-    return error;
 }

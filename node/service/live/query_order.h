@@ -8,8 +8,8 @@
 #include "node/service/pipeline/pipeline.h"
 
 /* Defers a client's unvalidated `subscribe` or `unsubscribe` message until the earlier requests and messages that it
- * depends on have finished. `handler` then receives it (gs_pipeline_defer). Returns 0 or GS_ENOMEM. */
-int gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
-                         bool packed, struct gs_message_handler handler);
+ * depends on have finished. `handler` then receives it (gs_pipeline_defer). */
+void gs_query_order_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                          bool packed, struct gs_message_handler handler);
 
 #endif

@@ -1,7 +1,5 @@
 #include "node/service/live/recent.h"
 
-#include <globalstate/error.h>
-
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,18 +59,15 @@ static void put(struct gs_recent *recent, struct gs_recent_item *item) {
     *bucket = item;
 }
 
-static int widen(struct gs_recent *recent, uint32_t items) {
+static void widen(struct gs_recent *recent, uint32_t items) {
     uint32_t wanted = recent->bucket_count == 0 ? BUCKETS_FIRST : recent->bucket_count;
     while (wanted < items) {
         wanted *= 2;
     }
     if (wanted == recent->bucket_count) {
-        return 0;
+        return;
     }
     struct gs_recent_item **buckets = calloc(wanted, sizeof(struct gs_recent_item *));
-    if (buckets == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_recent old = *recent;
     recent->buckets = buckets;
     recent->bucket_count = wanted;
@@ -83,7 +78,6 @@ static int widen(struct gs_recent *recent, uint32_t items) {
         }
     }
     free(old.buckets);
-    return 0;
 }
 
 static void tidy_order(struct gs_recent *recent) {
@@ -118,24 +112,21 @@ static void evict_oldest(struct gs_recent *recent) {
 }
 
 /* Reserves one entry in `order`. Outdated entries are removed before the array grows. */
-static int reserve_order(struct gs_recent *recent) {
+static void reserve_order(struct gs_recent *recent) {
     if (recent->order_count < recent->order_capacity) {
-        return 0;
+        return;
     }
     tidy_order(recent);
-    return recent->order_count * 2 <= recent->order_capacity && recent->order_capacity > 0
-               ? 0
-               : gs_array_grow(NULL, &recent->order, recent->order_capacity, &recent->order_capacity, BUCKETS_FIRST,
-                               sizeof *recent->order);
+    if (recent->order_count * 2 > recent->order_capacity || recent->order_capacity == 0) {
+        gs_array_grow(NULL, &recent->order, recent->order_capacity, &recent->order_capacity, BUCKETS_FIRST,
+                      sizeof *recent->order);
+    }
 }
 
 static struct gs_recent_item *add(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id) {
     size_t length = type.length + 1 + id.length;
     struct gs_recent_item *item = malloc(sizeof *item + length);
-    if (item == NULL || widen(recent, recent->count + 1) != 0) {
-        free(item);
-        return NULL;
-    }
+    widen(recent, recent->count + 1);
     *item = (struct gs_recent_item){.hash = hash,
                                     .type_hash = gs_recent_hash(recent, type, (struct gs_slice){0}),
                                     .type_length = (uint32_t)type.length,
@@ -148,25 +139,19 @@ static struct gs_recent_item *add(struct gs_recent *recent, uint64_t hash, struc
     return item;
 }
 
-int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id, uint64_t position,
-                   uint64_t version) {
+void gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id,
+                    uint64_t position, uint64_t version) {
     struct gs_recent_item *item = gs_recent_find(recent, hash, type, id);
     if (item == NULL && recent->count >= GS_RECENT_MAX) {
         evict_oldest(recent);
     }
-    if (reserve_order(recent) != 0) {
-        return GS_ENOMEM;
-    }
+    reserve_order(recent);
     item = item != NULL ? item : add(recent, hash, type, id);
-    if (item == NULL) {
-        return GS_ENOMEM;
-    }
     uint64_t first = position << GS_TICK_BITS;
     uint64_t tick = recent->tick < first ? first + 1 : recent->tick + 1;
     item->version = version;
     item->changed = recent->tick = tick;
     recent->order[recent->order_count++] = (struct gs_recent_order){.tick = tick, .item = item};
-    return 0;
 }
 
 uint32_t gs_recent_after(const struct gs_recent *recent, uint64_t tick) {

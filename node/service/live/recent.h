@@ -55,9 +55,9 @@ static inline struct gs_slice gs_recent_id(const struct gs_recent_item *item) {
 uint64_t gs_recent_hash(const struct gs_recent *recent, struct gs_slice type, struct gs_slice id);
 
 /* Records a change of the aggregate in the record at `position`, or after that record if the aggregate is volatile
- * (`version` is 0). `hash` is its gs_recent_hash. After GS_ENOMEM, the table is unchanged. */
-int gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id, uint64_t position,
-                   uint64_t version);
+ * (`version` is 0). `hash` is its gs_recent_hash. */
+void gs_recent_note(struct gs_recent *recent, uint64_t hash, struct gs_slice type, struct gs_slice id,
+                    uint64_t position, uint64_t version);
 /* Returns the aggregate's item, or NULL if the table has no recent change of it. The item is valid until the table
  * changes. */
 struct gs_recent_item *gs_recent_find(const struct gs_recent *recent, uint64_t hash, struct gs_slice type,

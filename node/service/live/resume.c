@@ -120,27 +120,23 @@ void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_live_query *quer
                               progress->origins[i].prefix);
     }
     write_annex(hub, query, position, &annex);
-    int error = annex.failed != 0 ? annex.failed : gs_cursor_add_annex(cut, gs_slice_make(annex.bytes, annex.length));
+    int error = gs_cursor_add_annex(cut, gs_slice_make(annex.bytes, annex.length));
     gs_buffer_close(&annex);
     out->failed = out->failed != 0 ? out->failed : error;
     gs_causal_token_text(cut, token);
     gs_cursor_write(position, progress->event, &hub->tail.log, gs_slice_make(token, strlen(token)), out);
 }
 
-static int begin_progress(struct gs_live_progress *progress, const struct gs_cursor *cursor, uint64_t position,
-                          uint64_t event) {
+static void begin_progress(struct gs_live_progress *progress, const struct gs_cursor *cursor, uint64_t position,
+                           uint64_t event) {
     gs_live_progress_close(progress);
     progress->position = position;
     progress->event = event < GS_BATCH_EVENTS_MAX ? (uint32_t)event : GS_BATCH_EVENTS_MAX;
     for (uint32_t i = 0; cursor->has_cut && i < cursor->cut.count; i++) {
         struct gs_origin_progress *entry = gs_live_progress_add(progress, &cursor->cut.heads[i].origin);
-        if (entry == NULL) {
-            return GS_ENOMEM;
-        }
         entry->passed = cursor->cut.heads[i].seq;
         entry->prefix = cursor->cut.heads[i].prefix;
     }
-    return 0;
 }
 
 int gs_resume_from_place(struct gs_hub *hub, struct gs_live_query *query) {
@@ -149,8 +145,8 @@ int gs_resume_from_place(struct gs_hub *hub, struct gs_live_query *query) {
         return 0;
     }
     int error = gs_cursor_parse(gs_slice_make(place->cursor, place->length), hub->scratch) ? 0 : GS_EFORMAT;
-    error = error == 0 ? begin_progress(&query->progress, hub->scratch, place->position, 0) : error;
     if (error == 0) {
+        begin_progress(&query->progress, hub->scratch, place->position, 0);
         query->progress.skip_at = place->position + 1; /* the first record usually has the change */
         query->unlogged_tick = place->tick;
         gs_live_position_release(place);
@@ -233,9 +229,6 @@ static int take_origins(struct gs_hub *hub, struct gs_live_query *query, struct 
     }
     for (uint32_t i = 0; i < annex->origin_count; i++) {
         struct gs_origin_progress *entry = gs_live_progress_add(progress, &annex->origins[i].origin);
-        if (entry == NULL) {
-            return GS_ENOMEM;
-        }
         entry->parts = annex->origins[i].parts;
         entry->first = progress->inherited ? annex->origins[i].first : 0;
         entry->limit = progress->inherited && (knows_all || entry->first != 0) ? annex->origins[i].limit : 0;
@@ -257,8 +250,10 @@ static int follow(struct gs_hub *hub, struct gs_live_query *query, uint64_t posi
     struct annex annex;
     read_annex(query, query->since, &annex);
     int error = gs_snapshot_find_volatile(hub, query);
-    error = error == 0 ? begin_progress(&query->progress, query->since, position, event) : error;
-    error = error == 0 && annex.is_valid ? take_origins(hub, query, &annex) : error;
+    if (error == 0) {
+        begin_progress(&query->progress, query->since, position, event);
+        error = annex.is_valid ? take_origins(hub, query, &annex) : 0;
+    }
     if (error != 0 && error != GS_EGONE) {
         return error;
     }
@@ -276,6 +271,7 @@ static int follow(struct gs_hub *hub, struct gs_live_query *query, uint64_t posi
     query->step = in_snapshot ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
     gs_hub_set_behind(query, true);
     query->resumed = true;
+    query->moved_iteration = gs_cursor_is_of(query->since, &hub->tail.log) ? 0 : hub->iterations;
     gs_live_query_note_ahead(query, hub->iterations); /* the token may cover events that the hub has not read */
     free(query->since);
     query->since = NULL;

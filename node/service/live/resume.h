@@ -18,11 +18,11 @@
 void gs_resume_write_cursor(struct gs_hub *hub, const struct gs_live_query *query, struct gs_buffer *out);
 
 /* Initializes query->progress from query->place, the feed position at which the live query fell behind. Does nothing if
- * that was already done. Returns 0 or GS_ENOMEM. */
+ * that was already done. */
 int gs_resume_from_place(struct gs_hub *hub, struct gs_live_query *query);
 
 /* Finds `since` in this region's log and sets the live query's next step, which may be a reset. Returns GS_ENOTCAUGHTUP
- * if the region lacks events that the cursor covers, or GS_ENOMEM. After any other error, retry shortly. */
+ * if the region lacks events that the cursor covers. After any other error, retry shortly. */
 int gs_resume_from_cursor(struct gs_hub *hub, struct gs_live_query *query);
 
 #endif

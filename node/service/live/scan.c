@@ -1,15 +1,20 @@
 #include "node/service/live/scan.h"
 
+#include "node/base/clock.h"
 #include "node/history/locate.h"
 #include "node/service/live/cached_reader.h"
 
 enum {
     /* Work is counted in changes of cached summaries that were compared. */
     WORK_MAX = 262144,
-    RECORD_WORK = 4,    /* a cached summary */
-    STORE_WORK = 256,   /* a record or an index entry that is read from the store */
-    NEAR_RECORDS = 256, /* up to this many records are scanned without the index */
-    NAME_RECORDS = 8,   /* the addition to that limit for each aggregate that would need a lookup */
+    RECORD_WORK = 4,      /* a cached summary */
+    STORE_WORK = 256,     /* a record or an index entry that is read from the store */
+    NEAR_RECORDS = 256,   /* up to this many records are scanned without the index */
+    NAME_RECORDS = 8,     /* the addition to that limit for each aggregate that would need a lookup */
+    LOOKUPS_MIN = 16,     /* a live query looks up this many changes in the store before it indexes its backlog, */
+    LOOKUP_RECORDS = 256, /* and one more for so many records of it, so that a few changes cause no long scan */
+    FACTS_MAX = 750000,   /* of that index, in a table of 24 MiB; a change needs two to four */
+    BACKLOG_MS = 10000,   /* an index that was unused for this long is replaced */
     NAMES_MAX = GS_LIVE_QUERY_AGGREGATES_MAX
 };
 
@@ -25,8 +30,11 @@ uint64_t gs_scan_floor(const struct gs_hub *hub, const struct gs_live_query *que
 int gs_scan_newest(struct gs_scan *scan, const struct gs_journal_change *change, uint64_t *ret_version) {
     struct gs_hub *hub = scan->hub;
     const struct gs_recent_item *item = gs_recent_find(&hub->recent, change->hash, change->type, change->id);
-    if (item != NULL) {
-        *ret_version = item->version;
+    const struct gs_backlog *backlog = &hub->caches.backlog;
+    const uint64_t indexed =
+        backlog->last >= gs_recent_floor(&hub->recent) ? gs_backlog_newest(backlog, change->hash) : 0;
+    if (item != NULL || indexed >= change->version) {
+        *ret_version = item != NULL ? item->version : indexed;
         return 0;
     }
     gs_live_query_note_ahead(scan->query, hub->iterations); /* the index may be ahead of the hub */
@@ -44,8 +52,8 @@ static int load(struct gs_scan *scan, uint64_t position, const struct gs_journal
         return 0;
     }
     int error = gs_tail_check(&hub->tail, gs_event_cursor_seek(&hub->tail.cursor, position, 0));
-    error = error == 0 ? gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, gs_hub_is_late(hub),
-                                        ret_summary)
+    const bool with_events = gs_hub_is_late(hub) || scan->query->unindexed >= LOOKUPS_MIN;
+    error = error == 0 ? gs_journal_add(&hub->caches.journal, &hub->recent, &hub->tail.cursor, with_events, ret_summary)
                        : error;
     scan->work += error == 0 ? (uint64_t)(*ret_summary)->change_count * RECORD_WORK : 0;
     return error;
@@ -55,6 +63,48 @@ int gs_scan_reload(struct gs_scan *scan) {
     int error = load(scan, scan->progress->position, &scan->record);
     scan->change = error == 0 ? &scan->record->changes[scan->progress->index] : NULL;
     return error;
+}
+
+/* Extends the index to the tail, and then backward. It thus has the newest version of each aggregate even when it is
+ * full. A record that cannot be read ends the index, and the live query meets the error when it gets there. */
+static int extend_backlog(struct gs_scan *scan) {
+    struct gs_backlog *backlog = &scan->hub->caches.backlog;
+    const struct gs_tail *tail = &scan->hub->tail;
+    while (backlog->facts.count < FACTS_MAX) {
+        const struct gs_journal_record *record = NULL;
+        const uint64_t next = backlog->last == 0               ? tail->position
+                              : backlog->last < tail->position ? backlog->last + 1
+                                                               : backlog->first - 1;
+        if (scan->work >= WORK_MAX) {
+            return GS_EBUSY;
+        }
+        if ((next < backlog->first && next < scan->progress->position) || load(scan, next, &record) != 0) {
+            break;
+        }
+        gs_backlog_add(backlog, record);
+        backlog->used_ms = gs_mono_ms();
+    }
+    return gs_scan_reload(scan);
+}
+
+int gs_scan_index(struct gs_scan *scan) {
+    struct gs_backlog *backlog = &scan->hub->caches.backlog;
+    const struct gs_tail *tail = &scan->hub->tail;
+    const struct gs_journal_change *change = scan->change;
+    const uint64_t position = scan->progress->position;
+    if (backlog->first <= position && position <= backlog->last) {
+        backlog->used_ms = gs_mono_ms();
+        return 0;
+    }
+    if (gs_cached_reader_version_before(tail->reader, change->type, change->id, position, &(uint64_t){0}) ||
+        ++scan->query->unindexed < LOOKUPS_MIN + ((tail->position - position) / LOOKUP_RECORDS)) {
+        return 0;
+    }
+    if (gs_mono_ms() - backlog->used_ms > BACKLOG_MS) {
+        gs_shown_close(&backlog->facts);
+        backlog->first = backlog->last = 0;
+    }
+    return extend_backlog(scan);
 }
 
 static bool is_in_window(const struct gs_live_progress *progress, const struct gs_shown_item *shown) {
@@ -157,7 +207,7 @@ static int skip_records(struct gs_scan *scan) {
     }
     const struct gs_tail *tail = &scan->hub->tail;
     if (error == 0 && end > tail->position && progress->window_end == 0) {
-        error = gs_live_progress_pass_heads(progress, tail->heads, tail->head_count);
+        gs_live_progress_pass_heads(progress, tail->heads, tail->head_count);
     }
     if (error == 0 && end > progress->position) {
         gs_live_progress_skip(progress, end);
@@ -211,7 +261,10 @@ static int examine_inherited(struct gs_scan *scan, const struct gs_journal_chang
     }
     const struct gs_shown_item shown = {
         .hash = name.hash, .window = scan->progress->window, .covers_window = count >= enough};
-    return error == 0 ? gs_shown_put(&query->shown, &shown) : error;
+    if (error == 0) {
+        gs_shown_put(&query->shown, &shown);
+    }
+    return error;
 }
 
 /* Passes a change that a state or a merged change has covered already. */
@@ -219,7 +272,9 @@ static int pass_shown(struct gs_scan *scan, const struct gs_shown_item *shown, u
     uint64_t newest = 0;
     bool is_older = scan->progress->window_end != 0 && !is_in_window(scan->progress, shown);
     int error = is_older ? gs_scan_newest(scan, &scan->record->changes[index], &newest) : 0;
-    error = error == 0 ? gs_live_progress_pass(scan->progress, scan->record, index + 1) : error;
+    if (error == 0) {
+        gs_live_progress_pass(scan->progress, scan->record, index + 1);
+    }
     if (error == 0 && shown->version < newest) {
         gs_live_progress_restart_window(scan->progress); /* the client lacks later events of this aggregate */
     }
@@ -232,10 +287,7 @@ static int examine(struct gs_scan *scan, uint32_t index) {
     const struct gs_journal_change *change = &record->changes[index];
     struct gs_live_progress *progress = scan->progress;
     const struct gs_shown_item *shown = gs_shown_find(&scan->query->shown, change->hash);
-    int error = gs_live_progress_pass(progress, record, index);
-    if (error != 0) {
-        return error;
-    }
+    gs_live_progress_pass(progress, record, index);
     if (shown != NULL && change->version <= shown->version) {
         return pass_shown(scan, shown, index);
     }
@@ -244,7 +296,8 @@ static int examine(struct gs_scan *scan, uint32_t index) {
     }
     if (shown != NULL && shown->covers_window && is_in_window(progress, shown) &&
         record->first_seq + change->event <= gs_live_progress_find(progress, &record->origin)->limit) {
-        return gs_live_progress_pass(progress, record, index + 1);
+        gs_live_progress_pass(progress, record, index + 1);
+        return 0;
     }
     scan->change = change;
     return 1;
@@ -270,7 +323,8 @@ static int scan_record(struct gs_scan *scan) {
             return examine(scan, index);
         }
     }
-    return gs_live_progress_pass(progress, record, record->change_count);
+    gs_live_progress_pass(progress, record, record->change_count);
+    return 0;
 }
 
 int gs_scan_next(struct gs_scan *scan) {

@@ -17,12 +17,16 @@ struct gs_scan {
 
 /* Advances to the next change that the live query must send. Returns 1 and sets `record` and `change`, or returns 0 at
  * the end of the records read so far. Other results are GS_EBUSY if the scan has reached its work limit or must wait
- * for the log's index, GS_EGONE if required records were removed, GS_ENOMEM and the errors of the store. */
+ * for the log's index, GS_EGONE if required records were removed, and the errors of the store. */
 int gs_scan_next(struct gs_scan *scan);
 
 /* Reloads scan->record and scan->change, which any other use of the record cache (hub->caches.journal) can invalidate.
  */
 int gs_scan_reload(struct gs_scan *scan);
+
+/* Call this for each change that is to be sent. Once lookups in the store would cost more than a scan, it indexes the
+ * backlog (backlog.h), and reloads the change. Returns 0, GS_EBUSY at the work limit, or an error of gs_scan_reload. */
+int gs_scan_index(struct gs_scan *scan);
 
 /* Finds the newest version of the changed aggregate whose event can already be read from the log. Returns 0, GS_EGONE
  * if the log's index no longer has the change, or an error of the store. */

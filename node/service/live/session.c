@@ -56,16 +56,13 @@ struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_
     const struct gs_pipelines_config pipelines = {
         .notify = config->notify, .context = config->context, .wake = config->wake};
     struct gs_sessions *sessions = calloc(1, sizeof *sessions);
-    if (sessions == NULL) {
-        return NULL;
-    }
     TAILQ_INIT(&sessions->open);
     randombytes_buf(sessions->players.secret, sizeof sessions->players.secret);
     sessions->service = service;
     sessions->config = *config;
     sessions->pipelines = gs_pipelines_new(service, &pipelines);
     sessions->listeners = gs_listeners_new(service, config->notify, config->context);
-    if (sessions->pipelines == NULL || sessions->listeners == NULL) {
+    if (sessions->listeners == NULL) {
         gs_sessions_free(sessions);
         return NULL;
     }
@@ -118,9 +115,7 @@ static int join_as_player(struct gs_session *session, struct gs_slice subject, s
     if (surplus != NULL) {
         sessions->config.replace(surplus);
     }
-    if (gs_player_sockets_add(&sessions->players, subject, &session->socket, session->owner) != 0) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    gs_player_sockets_add(&sessions->players, subject, &session->socket, session->owner);
     const int error = gs_player_claim(sessions->service->player_quotas, subject, GS_PLAYER_SOCKET,
                                       sessions->config.limit, &session->claim, &fault->problem);
     if (surplus != NULL || error == GS_ERATE) {
@@ -144,9 +139,6 @@ static int join(struct gs_session *session, struct gs_fault *fault) {
     }
     session->pipeline = gs_pipeline_open(sessions->pipelines, gs_credentials_account(session->caller.credentials),
                                          session->packed, session->owner);
-    if (session->pipeline == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     TAILQ_INSERT_TAIL(&sessions->open, session, link);
     sessions->count++;
     return 0;
@@ -155,15 +147,10 @@ static int join(struct gs_session *session, struct gs_fault *fault) {
 struct gs_session *gs_session_open(struct gs_sessions *sessions, const struct gs_caller *caller,
                                    struct gs_request *handshake, struct gs_slice ticket, bool packed, void *owner) {
     GS_ASSERT(!caller->admitted && caller->credentials == NULL);
-    struct gs_caller rejected = *caller;
     struct gs_session *session = malloc(sizeof *session);
-    if (session == NULL) {
-        (void)gs_fault_set(&handshake->fault, GS_ENOMEM);
-    } else {
-        *session = (struct gs_session){.sessions = sessions, .owner = owner, .caller = *caller, .packed = packed};
-    }
-    int error = gs_service_admit(sessions->service, session != NULL ? &session->caller : &rejected, handshake, ticket);
-    error = error == 0 && session != NULL ? join(session, &handshake->fault) : error;
+    *session = (struct gs_session){.sessions = sessions, .owner = owner, .caller = *caller, .packed = packed};
+    int error = gs_service_admit(sessions->service, &session->caller, handshake, ticket);
+    error = error == 0 ? join(session, &handshake->fault) : error;
     gs_service_conclude_admission(handshake);
     if (error != 0) {
         gs_session_close(session);
@@ -243,22 +230,19 @@ void gs_session_tick(struct gs_session *session, uint64_t wall_ms) {
 }
 
 /* With live queries, the hub sends the notice, so that every change after it was checked against the new token. */
-static int confirm_token(struct gs_session *session) {
+static void confirm_token(struct gs_session *session) {
     struct gs_buffer notice = {0};
-    int error = 0;
     session->notified = false;
     write_notice(session, "token_accepted", &notice);
-    if (session->listener == NULL || notice.failed != 0) {
+    if (session->listener == NULL) {
         gs_pipeline_send(session->pipeline, &notice);
     } else {
-        error = gs_listener_renew(session->listener, session->caller.credentials,
-                                  gs_slice_make(notice.bytes, notice.length));
+        gs_listener_renew(session->listener, session->caller.credentials, gs_slice_make(notice.bytes, notice.length));
     }
     gs_buffer_close(&notice);
-    return error;
 }
 
-static int renew_token(struct gs_session *session, struct gs_slice value) {
+static void renew_token(struct gs_session *session, struct gs_slice value) {
     struct gs_buffer text = {0};
     struct gs_fault fault = {0};
     struct gs_reader reader;
@@ -273,17 +257,17 @@ static int renew_token(struct gs_session *session, struct gs_slice value) {
     }
     gs_buffer_close(&text);
     if (error == 0) {
-        return confirm_token(session);
+        confirm_token(session);
+    } else {
+        gs_pipeline_send_error(session->pipeline, &fault.problem);
     }
-    gs_pipeline_send_error(session->pipeline, &fault.problem);
-    return 0;
 }
 
-static int pass_to_hub(void *context, struct gs_slice message) {
+static void pass_to_hub(void *context, struct gs_slice message) {
     struct gs_session *session = context;
     struct gs_fault fault = {0};
     if (session->ended) {
-        return 0;
+        return;
     }
     if (session->listener == NULL) {
         session->listener = gs_listener_open(session->sessions->listeners, session->caller.credentials, session->packed,
@@ -293,16 +277,16 @@ static int pass_to_hub(void *context, struct gs_slice message) {
     if (limited == 0 && session->claim != NULL) {
         limited = gs_player_check_size(message.length, &fault.problem);
     }
-    return session->listener == NULL
-               ? GS_ENOMEM
-               : gs_listener_receive(session->listener, message, limited != 0 ? &fault.problem : NULL);
+    gs_listener_receive(session->listener, message, limited != 0 ? &fault.problem : NULL);
 }
 
-static int pass_in_order(struct gs_session *session, struct gs_slice message) {
+static void pass_in_order(struct gs_session *session, struct gs_slice message) {
     const struct gs_message_handler hub = {.handle = pass_to_hub, .context = session};
-    return gs_pipeline_is_idle(session->pipeline)
-               ? pass_to_hub(session, message)
-               : gs_query_order_defer(session->pipeline, &session->caller, message, session->packed, hub);
+    if (gs_pipeline_is_idle(session->pipeline)) {
+        pass_to_hub(session, message);
+    } else {
+        gs_query_order_defer(session->pipeline, &session->caller, message, session->packed, hub);
+    }
 }
 
 void gs_session_note_input(struct gs_session *session, size_t bytes) {
@@ -320,16 +304,20 @@ int gs_session_receive(struct gs_session *session, struct gs_slice message) {
     struct gs_problem problem;
     const enum gs_envelope_kind kind = gs_envelope_classify(message, session->packed, &value);
     if (kind == GS_ENVELOPE_REQUEST) {
-        return gs_pipeline_receive(session->pipeline, &session->caller, value);
+        gs_pipeline_receive(session->pipeline, &session->caller, value);
+        return 0;
     }
     if (message.length > GS_SESSION_MESSAGE_MAX) {
         return GS_ETOOBIG;
     }
-    if (kind != GS_ENVELOPE_MIXED) {
-        return kind == GS_ENVELOPE_TOKEN ? renew_token(session, value) : pass_in_order(session, message);
+    if (kind == GS_ENVELOPE_TOKEN) {
+        renew_token(session, value);
+    } else if (kind != GS_ENVELOPE_MIXED) {
+        pass_in_order(session, message);
+    } else {
+        (void)gs_problem_set(&problem, GS_EINVAL, NULL, "a message with \"request\" or \"token\" has no other member");
+        gs_pipeline_send_error(session->pipeline, &problem);
     }
-    (void)gs_problem_set(&problem, GS_EINVAL, NULL, "a message with \"request\" or \"token\" has no other member");
-    gs_pipeline_send_error(session->pipeline, &problem);
     return 0;
 }
 

@@ -1,7 +1,7 @@
 /* Sessions: the service's interface for fronts that keep a connection open and exchange messages over it.
  *
  * A session is one admitted client with its token, its requests (pipeline/pipeline.h) and its live queries
- * (listener.h); docs/live.md describes the messages. The front frames messages and runs the timers. The service decides
+ * (listener.h); live.md describes the messages. The front frames messages and runs the timers. The service decides
  * who is admitted, for how long, and what each client receives.
  *
  * One thread, the front's, calls every function here. Only gs_sessions_stop and gs_sessions_free block. */
@@ -31,8 +31,8 @@ struct gs_sessions_config {
     void (*replace)(void *owner);
 };
 
-/* Creates the service's only set of sessions, which borrows the service. Returns NULL when out of memory or if a thread
- * cannot be started. */
+/* Creates the service's only set of sessions, which borrows the service. Returns NULL when a thread cannot be
+ * started. */
 struct gs_sessions *gs_sessions_new(struct gs_service *service, const struct gs_sessions_config *config);
 /* Admits no more sessions, and ends all live queries. From then on, `notify` is called only while gs_sessions_busy is
  * true. The call may be repeated. NULL is allowed. */
@@ -83,7 +83,7 @@ void gs_session_note_input(struct gs_session *session, size_t bytes);
 /* Returns true once for each ping that the front must send to find out whether the client is still connected. */
 bool gs_session_take_ping(struct gs_session *session);
 /* Handles one message of the client; an invalid message gets an error message. The connection must be closed after
- * GS_ENOMEM, and after GS_ETOOBIG: the message is not a request, and exceeds GS_SESSION_MESSAGE_MAX. */
+ * GS_ETOOBIG: the message is not a request, and exceeds GS_SESSION_MESSAGE_MAX. */
 int gs_session_receive(struct gs_session *session, struct gs_slice message);
 /* Returns true if reading from the connection must pause (backpressure). Check again after each `wake` callback, after
  * sending messages, and once a second. */

@@ -24,10 +24,6 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
                     struct gs_command *read, bool *ret_more) {
     struct gs_command *list = gs_command_new(GS_COMMAND_LIST);
     struct gs_read_key *keys = gs_arena_alloc(&read->arena, PAGE * sizeof *keys);
-    if (list == NULL || keys == NULL) {
-        gs_command_free(list);
-        return GS_ENOMEM;
-    }
     list->request.list.type = selector->type;
     list->request.list.after = after;
     list->request.list.limit = PAGE;
@@ -38,7 +34,6 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
     const struct gs_list_result *page = &list->result.list;
     for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
         struct gs_slice id = copy(&read->arena, gs_view_id(page->views[i]));
-        error = id.bytes == NULL ? GS_ENOMEM : 0;
         keys[read->request.read.count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
     }
     read->request.read.keys = keys;
@@ -71,14 +66,14 @@ static int choose_keys(struct gs_hub *hub, struct gs_live_query *query, struct g
         return error;
     }
     struct gs_read_key *keys = gs_arena_alloc(&read->arena, most * sizeof *keys);
-    while (keys != NULL && read->request.read.count < most && query->page_selector < query->selector_count &&
+    while (read->request.read.count < most && query->page_selector < query->selector_count &&
            !query->selectors[query->page_selector].is_prefix) {
         selector = &query->selectors[query->page_selector++];
         keys[read->request.read.count++] =
             (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = selector->id};
     }
     read->request.read.keys = keys;
-    return keys == NULL ? GS_ENOMEM : 0;
+    return 0;
 }
 
 static bool shows_states(const struct gs_live_query *query) {
@@ -101,11 +96,10 @@ static void write_item(struct gs_gateway *gateway, const struct gs_live_query *q
     gs_json_end_object(out);
 }
 
-static int write_items(struct gs_hub *hub, struct gs_live_query *query, const struct gs_command *read,
-                       struct gs_buffer *out) {
+static void write_items(struct gs_hub *hub, struct gs_live_query *query, const struct gs_command *read,
+                        struct gs_buffer *out) {
     const struct gs_principal *principal = query->client->principal;
-    int error = 0;
-    for (uint32_t i = 0; i < read->request.read.count && error == 0; i++) {
+    for (uint32_t i = 0; i < read->request.read.count; i++) {
         const struct gs_read_key *key = &read->request.read.keys[i];
         const struct gs_view *view = read->result.read.views[i];
         uint64_t hash = gs_recent_hash(&hub->recent, key->aggregate_type, key->aggregate_id);
@@ -117,11 +111,10 @@ static int write_items(struct gs_hub *hub, struct gs_live_query *query, const st
             write_item(hub->tail.gateway, query, key, view, out);
         }
         const struct gs_shown_item shown = {.hash = hash, .version = view->is_volatile ? 0 : view->version};
-        error = gs_shown_put(&query->shown, &shown);
+        gs_shown_put(&query->shown, &shown);
         gs_players_note_sent(hub, query, key->aggregate_type, key->aggregate_id, view);
         query->has_volatile = query->has_volatile || view->is_volatile;
     }
-    return error;
 }
 
 static int write_page(struct gs_hub *hub, struct gs_live_query *query, struct gs_command *read, struct gs_buffer *out) {
@@ -139,7 +132,9 @@ static int write_page(struct gs_hub *hub, struct gs_live_query *query, struct gs
     gs_json_object(out, "snapshot");
     gs_json_text(out, "id", query->id);
     gs_json_array(out, "items");
-    error = error == 0 ? write_items(hub, query, read, out) : error;
+    if (error == 0) {
+        write_items(hub, query, read, out);
+    }
     gs_json_end_array(out);
     bool more = error != 0 || query->page_selector < query->selector_count;
     query->step = more ? GS_STEP_SNAPSHOT : GS_STEP_FOLLOW;
@@ -158,11 +153,7 @@ static int write_page(struct gs_hub *hub, struct gs_live_query *query, struct gs
 int gs_snapshot_find_volatile(struct gs_hub *hub, struct gs_live_query *query) {
     static const char any_id[] = "gs.nothing"; /* even the view of a missing aggregate shows its type's storage */
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    struct gs_read_key *keys = read != NULL ? gs_arena_alloc(&read->arena, query->selector_count * sizeof *keys) : NULL;
-    if (keys == NULL) {
-        gs_command_free(read);
-        return GS_ENOMEM;
-    }
+    struct gs_read_key *keys = gs_arena_alloc(&read->arena, query->selector_count * sizeof *keys);
     for (uint32_t i = 0; i < query->selector_count; i++) {
         struct gs_slice type = query->selectors[i].type;
         if (i == 0 || gs_slice_compare(type, query->selectors[i - 1].type) != 0) {
@@ -218,13 +209,13 @@ int gs_snapshot_page(struct gs_hub *hub, struct gs_live_query *query, struct gs_
     char after[GS_ID_BYTES_MAX + 1];
     memcpy(after, query->page_after, sizeof after);
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    error = read == NULL ? GS_ENOMEM : write_page(hub, query, read, out);
+    error = write_page(hub, query, read, out);
     gs_command_free(read);
     if (error != 0) { /* the core is busy or unavailable, so this page is retried shortly */
         query->page_selector = selector;
         memcpy(query->page_after, after, sizeof after);
         out->length = 0;
-        return error == GS_ENOMEM || error == GS_EACCESS || error == GS_ETOOBIG ? error : GS_EBUSY;
+        return error == GS_EACCESS || error == GS_ETOOBIG ? error : GS_EBUSY;
     }
     query->from_now = false;
     return 1;

@@ -36,13 +36,13 @@ struct following {
     bool has_last_event; /* the response holds that state */
 };
 
-/* Appends the document, unless the client has selected fields and they are unchanged. Returns 0 or GS_ENOMEM. */
-static int write_document(struct following *following, struct gs_slice document, struct gs_slice cursor,
-                          struct gs_buffer *text) {
+/* Appends the document, unless the client has selected fields and they are unchanged. */
+static void write_document(struct following *following, struct gs_slice document, struct gs_slice cursor,
+                           struct gs_buffer *text) {
     struct gs_buffer cut = {0};
     if (following->fields.count == 0) {
         gs_event_stream_add(text, cursor, "", document);
-        return text->failed;
+        return;
     }
     gs_fields_write_document(&following->fields, following->feed.feed.request->service->gateway, document, &cut);
     struct gs_slice whole = gs_slice_make(cut.bytes, cut.length);
@@ -53,22 +53,19 @@ static int write_document(struct following *following, struct gs_slice document,
         shown->length = 0;
         gs_buffer_append(shown, state.bytes, state.length);
     }
-    int failed = cut.failed != 0 ? cut.failed : shown->failed;
     gs_buffer_close(&cut);
-    return failed != 0 ? failed : text->failed;
 }
 
-static int write_view(struct following *following, const struct gs_view *view, struct gs_slice cursor,
-                      struct gs_buffer *text) {
+static void write_view(struct following *following, const struct gs_view *view, struct gs_slice cursor,
+                       struct gs_buffer *text) {
     struct gs_slice document = view->exists ? view->json : gs_slice_make("null", 4);
     struct gs_buffer redacted = {0};
     if (view->exists && gs_request_is_player(following->feed.feed.request)) {
         gs_player_write_view(view, &redacted);
         document = gs_slice_make(redacted.bytes, redacted.length);
     }
-    int error = redacted.failed != 0 ? redacted.failed : write_document(following, document, cursor, text);
+    write_document(following, document, cursor, text);
     gs_buffer_close(&redacted);
-    return error;
 }
 
 static bool was_sent(const struct following *following, const struct gs_view *view) {
@@ -79,7 +76,8 @@ static int end_with(struct gs_request *request, const struct gs_view *last, stru
     struct following *following = request->state;
     if (last != NULL && gs_request_check_token(request) == GS_TOKEN_VALID &&
         !gs_erased_has(gs_gateway_erased(request->service->gateway), following->type, following->id)) {
-        following->has_last_event = write_view(following, last, (struct gs_slice){0}, &request->response.body) == 0;
+        write_view(following, last, (struct gs_slice){0}, &request->response.body);
+        following->has_last_event = true;
     }
     if (request->budget.account != NULL &&
         gs_account_admit_size(request->budget.account, request->response.body.length, &fault->problem) != 0) {
@@ -93,12 +91,9 @@ static int end_with_rendered(struct gs_request *request, struct gs_response *res
     return end_with(request, gs_step_result(request)->result.read.views[0], fault);
 }
 
-static int render_last(struct gs_request *request, struct gs_fault *fault) {
+static int render_last(struct gs_request *request) {
     struct following *following = request->state;
     struct gs_command *read = gs_step_command(request, GS_COMMAND_READ);
-    if (read == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     following->last_document = (struct gs_document){.type = following->type,
                                                     .id = following->id,
                                                     .version = following->last.version,
@@ -137,7 +132,7 @@ static int rebuild_last(struct gs_request *request, struct gs_response *response
     if (error == GS_ENOTFOUND) {
         return 0;
     }
-    return error == 0 ? render_last(request, fault) : end_with(request, NULL, fault);
+    return error == 0 ? render_last(request) : end_with(request, NULL, fault);
 }
 
 /* Follows each read. If the player has lost access, the last readable state replaces the result of the read. */
@@ -183,12 +178,12 @@ static int write_state(struct gs_request *request, struct gs_response *response,
         return 0;
     }
     following->is_deleted = !request->view->exists;
-    int error = write_view(following, request->view, gs_slice_make(following->cursor.bytes, following->cursor.length),
-                           &response->body);
-    if (error == 0 && request->budget.account != NULL) {
+    write_view(following, request->view, gs_slice_make(following->cursor.bytes, following->cursor.length),
+               &response->body);
+    if (request->budget.account != NULL) {
         return gs_account_admit_size(request->budget.account, response->body.length, &fault->problem);
     }
-    return error != 0 ? gs_fault_set(fault, error) : 0;
+    return 0;
 }
 
 static int after_fetch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -272,9 +267,6 @@ static void close_following(void *state) {
 
 int gs_state_follow(struct gs_request *request, struct gs_slice type, struct gs_slice id, struct gs_fault *fault) {
     struct following *following = gs_step_state(request, sizeof *following, close_following);
-    if (following == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     following->type = type;
     following->id = id;
     if (gs_request_is_player(request)) {

@@ -7,19 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region) {
+void gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region) {
     *tail = (struct gs_tail){.gateway = gateway, .region = region};
     tail->past.records = &tail->records;
     tail->cursor = (struct gs_event_cursor){.past = &tail->past, .cache = &tail->records};
     tail->reader = gs_cached_reader_new(gs_gateway_history(gateway), gs_news_commits(gs_gateway_news(gateway)));
-    return tail->reader != NULL ? 0 : GS_ENOMEM;
 }
 
 static int load_names(struct gs_tail *tail) {
     struct gs_command *names = gs_command_new(GS_COMMAND_ORIGINS);
-    if (names == NULL) {
-        return GS_ENOMEM;
-    }
     gs_gateway_call(tail->gateway, names);
     if (names->error != 0) {
         int error = names->error;
@@ -36,7 +32,7 @@ static int load_names(struct gs_tail *tail) {
     return 0;
 }
 
-static int set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq, uint32_t prefix) {
+static void set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq, uint32_t prefix) {
     uint32_t at = 0;
     while (at < tail->head_count && gs_origin_compare(&tail->heads[at].origin, origin) < 0) {
         at++;
@@ -44,15 +40,12 @@ static int set_head(struct gs_tail *tail, const gs_origin *origin, uint64_t seq,
     if (at < tail->head_count && gs_origin_equal(&tail->heads[at].origin, origin)) {
         tail->heads[at].seq = seq;
         tail->heads[at].prefix = prefix;
-        return 0;
+        return;
     }
-    if (gs_array_grow(NULL, &tail->heads, tail->head_count, &tail->head_capacity, 8, sizeof *tail->heads) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &tail->heads, tail->head_count, &tail->head_capacity, 8, sizeof *tail->heads);
     memmove(tail->heads + at + 1, tail->heads + at, (tail->head_count - at) * sizeof *tail->heads);
     tail->heads[at] = (struct gs_causal_head){.origin = *origin, .seq = seq, .prefix = prefix};
     tail->head_count++;
-    return 0;
 }
 
 int gs_tail_check(const struct gs_tail *tail, int error) {
@@ -75,7 +68,7 @@ static int begin(struct gs_tail *tail, const struct gs_causal_token *stored) {
     int error = load_names(tail);
     tail->head_count = 0;
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
-        error = set_head(tail, &stored->heads[i].origin, stored->heads[i].seq, stored->heads[i].prefix);
+        set_head(tail, &stored->heads[i].origin, stored->heads[i].seq, stored->heads[i].prefix);
     }
     gs_past_records_close(&tail->records);
     tail->hash = (gs_hash){0};
@@ -99,7 +92,7 @@ static int check_log(struct gs_tail *tail, uint64_t generation) {
         return 0;
     }
     int error = read_hash(tail, tail->position, &hash);
-    if (error == GS_EIO || error == GS_ENOMEM) {
+    if (error == GS_EIO) {
         return error;
     }
     return error == 0 && memcmp(&hash, &tail->hash, sizeof hash) == 0 ? 0 : GS_EWENTBACK;
@@ -172,7 +165,9 @@ int gs_tail_read(struct gs_tail *tail, int (*read)(void *context), void *context
         }
         error = error == 0 ? read(context) : error;
         const uint32_t prefix = error == 0 ? gs_cursor_prefix(&record->head.hash) : 0;
-        error = error == 0 ? set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head), prefix) : error;
+        if (error == 0) {
+            set_head(tail, &record->head.origin, gs_batch_last_seq(&record->head), prefix);
+        }
         for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
             changes += record->events[i].change_count;
         }

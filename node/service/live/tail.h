@@ -33,8 +33,8 @@ struct gs_tail {
     uint32_t head_count, head_capacity;
 };
 
-/* Initializes a reader that follows the log. It borrows `gateway` and `region`. Returns 0 or GS_ENOMEM. */
-int gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region);
+/* Initializes a reader that follows the log. It borrows `gateway` and `region`. */
+void gs_tail_open(struct gs_tail *tail, struct gs_gateway *gateway, const char *region);
 /* Begins a read transaction. After an error such as GS_ESTORE, GS_EOVERLOADED or GS_EIO, retry shortly. GS_EWENTBACK
  * means that the log was replaced: earlier positions are invalid, and the tail has restarted at the new log's end. */
 int gs_tail_begin_read(struct gs_tail *tail);

@@ -102,7 +102,7 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
     struct view_slot *slot = slot_of(hub->caches.views->current, key_of(ask, 0));
     /* A view from this iteration includes all changes reported so far. If it is too old, the log is ahead of the
      * core. */
-    bool usable = slot->view != NULL &&
+    bool usable = slot->view != NULL && (!ask->query->resumed || slot->iteration > ask->query->moved_iteration) &&
                   (slot->iteration == hub->iterations ||
                    (newest > 0 && !slot->view->is_volatile && slot->view->version > ask->from &&
                     (slot->view->version == newest || hub->iterations - slot->iteration < FRESH_ITERATIONS)));
@@ -110,7 +110,7 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
         int error = 0;
         struct gs_view *view = read_view(hub, ask, &error);
         if (view == NULL) {
-            return error == GS_ENOMEM ? error : GS_EBUSY;
+            return GS_EBUSY;
         }
         if (view->json.length >= GS_VIEW_LARGE) {
             limit_large_views(hub->caches.views->current);
@@ -128,8 +128,8 @@ int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uin
 }
 
 /* Lists `player` and all players who listen to the aggregate, so that one command serves all checks of an iteration. */
-static int list_listeners(const struct gs_hub *hub, uint64_t hash, const struct gs_player_names *player,
-                          struct gs_command *read) {
+static void list_listeners(const struct gs_hub *hub, uint64_t hash, const struct gs_player_names *player,
+                           struct gs_command *read) {
     const struct gs_selector *first = hub->watchers[hash & (hub->watcher_count - 1)];
     size_t capacity = 1;
     for (const struct gs_selector *it = first; it != NULL; it = it->next) {
@@ -137,9 +137,6 @@ static int list_listeners(const struct gs_hub *hub, uint64_t hash, const struct 
     }
     struct gs_player_names *players = gs_arena_alloc(&read->arena, capacity * sizeof *players);
     uint32_t count = 0;
-    if (players == NULL) {
-        return GS_ENOMEM;
-    }
     players[count++] = *player;
     for (const struct gs_selector *it = first; it != NULL; it = it->next) {
         if (it->hash == hash && it->query->is_admitted) {
@@ -148,19 +145,16 @@ static int list_listeners(const struct gs_hub *hub, uint64_t hash, const struct 
     }
     read->request.read.players = players;
     read->request.read.player_count = count;
-    return 0;
 }
 
 static struct gs_view *read_readers(struct gs_hub *hub, uint64_t hash, const struct gs_read_key *key,
                                     const struct gs_player_names *player, int *ret_error) {
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    *ret_error = read != NULL ? list_listeners(hub, hash, player, read) : GS_ENOMEM;
-    if (*ret_error == 0) {
-        read->request.read.keys = key;
-        read->request.read.count = 1;
-        gs_gateway_call(hub->tail.gateway, read);
-        *ret_error = read->error;
-    }
+    list_listeners(hub, hash, player, read);
+    read->request.read.keys = key;
+    read->request.read.count = 1;
+    gs_gateway_call(hub->tail.gateway, read);
+    *ret_error = read->error;
     struct gs_view *view = *ret_error == 0 ? gs_view_retain(read->result.read.views[0]) : NULL;
     gs_command_free(read);
     return view;
@@ -183,7 +177,7 @@ int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type,
     }
     slot->iteration = hub->iterations;
     if (slot->view == NULL) {
-        return error == GS_ENOMEM ? error : GS_EBUSY;
+        return GS_EBUSY;
     }
     return gs_readers_include(slot->view->readers, player) ? 0 : GS_EACCESS;
 }
@@ -213,9 +207,6 @@ static struct gs_view *render(struct gs_hub *hub, const struct gs_change_ask *as
                                          .aggregate = state->aggregate};
     struct gs_read_key key = {.aggregate_type = ask->type, .aggregate_id = ask->id};
     struct gs_command *read = gs_command_new(GS_COMMAND_READ);
-    if (read == NULL) {
-        return NULL;
-    }
     read->request.read.keys = &key;
     read->request.read.count = 1;
     read->request.read.earlier = &document;
@@ -315,7 +306,7 @@ int gs_hub_change_text(struct gs_hub *hub, const struct gs_change_ask *ask, stru
         gs_buffer_close(&slot->text);
         *slot = (struct text_slot){.key = key, .from = ask->from, .to = ask->to};
         gs_buffer_append(&slot->text, out->bytes + begin, out->length - begin);
-        slot->kind = slot->text.failed == 0 ? kind : 0;
+        slot->kind = kind;
     }
     return error;
 }

@@ -6,13 +6,13 @@
 #include "node/service/live/change.h"
 #include "node/service/live/hub.h"
 
-struct gs_hub_views *gs_hub_views_new(void); /* NULL when out of memory */
+struct gs_hub_views *gs_hub_views_new(void);
 /* Empties the cache, which the caller can then free. NULL is allowed. */
 void gs_hub_views_clear(struct gs_hub_views *views);
 
 /* Gets the aggregate's current view (its rendered state), which is borrowed until the next call. Its version must be
  * above `ask->from` and at most `newest`, unless the aggregate is volatile or `newest` is 0, which denotes a change
- * that is not in the log. Returns 0, GS_ENOMEM, or GS_EBUSY if no such view is available yet. */
+ * that is not in the log. Returns 0 or GS_EBUSY if no such view is available yet. */
 int gs_hub_current_view(struct gs_hub *hub, const struct gs_change_ask *ask, uint64_t newest,
                         const struct gs_view **ret_view);
 
@@ -27,7 +27,7 @@ const struct gs_view *gs_hub_earlier_view(struct gs_hub *hub, const struct gs_ch
 int gs_hub_last_readable_view(struct gs_hub *hub, const struct gs_change_ask *ask, const struct gs_view **ret_view);
 
 /* Returns 0 if the player may read the aggregate. A cached permission is used only until the next gs_hub_iterate.
- * Otherwise returns GS_EACCESS, GS_EBUSY (retry shortly) or GS_ENOMEM. */
+ * Otherwise returns GS_EACCESS or GS_EBUSY (retry shortly). */
 int gs_hub_check_reader(struct gs_hub *hub, uint64_t hash, struct gs_slice type, struct gs_slice id,
                         const struct gs_player_names *player);
 /* Invalidates the cached lists of permitted readers. */

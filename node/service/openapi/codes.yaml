@@ -16,7 +16,7 @@ not_found: [404, "The aggregate or other resource does not exist, or was deleted
 unknown_route: [404, "Compare the path with the OpenAPI document."]
 method_not_allowed: [405, "Use a method listed in the `Allow` header."]
 request_timeout: [408, "Send the whole request within 10 seconds."]
-version_conflict: [409, "Read the aggregate again and recompute the write. See `currentVersion` and `currentETag`."]
+version_conflict: [409, "Read the aggregate or the preview again, and recompute the write. See `currentVersion` and `currentETag`."]
 not_caught_up: [409, "Retry, or send a longer `Causal-Wait`. `behind` counts the events that the `Causal-Token` requires and this region has not applied."]
 causal_token_lost: [409, "The `Causal-Token` covers events that were lost with a region or its disk. Continue with the token in `causalToken`, and read the states again. The writes of a suspended region can return, so repeat an earlier write only with its original `Idempotency-Key` and `Idempotency-Region`."]
 not_releasable: [409, "Leave the batch in quarantine. Its region must start a new incarnation, or be revoked."]

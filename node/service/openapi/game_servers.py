@@ -10,8 +10,8 @@ Json = dict[str, Any]
 OPERATIONS = {"callAction", "createState", "deleteState", "getEntries", "getHistory", "getMe", "getState", "listStates",
               "patchState", "postEvents", "putState", "readStates"}
 # These serve proxies, browsers and the commands of operators, or select a response of another shape.
-OMITTED_PARAMETERS = {"IfMatchRead", "IfNoneMatchRead", "ReplayOnly", "Shard", "Traceparent", "count", "each", "run",
-                      "skipRules", "usedNames"}
+OMITTED_PARAMETERS = {"IfMatchRead", "IfNoneMatchRead", "ReplayOnly", "Shard", "Traceparent", "count", "each", "moment",
+                      "run", "skipRules", "usedNames"}
 OMITTED_OPS = {"draw", "takeover"}  # Only nodes write them.
 RESPONSE_HEADERS = ("Causal-Token", "ETag", "Idempotency-Region")
 RESPONSE_KEYWORDS = ("type", "nullable", "description", "required")
@@ -101,8 +101,9 @@ class Deriver:
         if value.get("format") == "int64":
             result["format"] = "int64"
         if "properties" in value:
+            omitted = {"usedNames", "hidden", "erased"} if "hidden" in value["properties"] else {"usedNames"}
             result["properties"] = {name: self.schema(member, is_response)
-                                    for name, member in value["properties"].items() if name != "usedNames"}
+                                    for name, member in value["properties"].items() if name not in omitted}
         if "items" in value:
             result["items"] = self.schema(value["items"], is_response)
         if others := value.get("additionalProperties"):

@@ -59,6 +59,13 @@ def text(value: str) -> str:
     return '"' + value.replace("\\", "\\\\").replace('"', '\\"').replace("\n", " ") + '"'
 
 
+def describe_pattern(pattern: str, description: str) -> str:
+    """Completes the error message "must be": with the rule for names, or with the description's first sentence."""
+    if name := re.fullmatch(r"\^\[A-Za-z0-9_\.:-\]\{1,(\d+)\}\$", pattern):
+        return f"1 to {name[1]} letters, digits or characters of _.:-"
+    return description[0].lower() + re.split("[.;](?: |$)", description[1:])[0].strip().replace("`", "")
+
+
 def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: str, patterns: list[str],
                     for_players: list[str]) -> str:
     """One line of the program's table: how the parameter is checked."""
@@ -90,7 +97,7 @@ def write_parameter(document: dict[str, Any], parameter: dict[str, Any], where: 
         if schema["pattern"] not in patterns:
             patterns.append(schema["pattern"])
         members += [".form = GS_QUERY_PATTERN", f".pattern = {patterns.index(schema['pattern'])}",
-                    f".wanted = {text(re.split('[.;](?: |$)', parameter['description'])[0].strip())}"]
+                    f".wanted = {text(describe_pattern(schema['pattern'], parameter['description']))}"]
     return "{" + ", ".join(members) + "}"
 
 

@@ -116,7 +116,8 @@ parameters:
     description: >-
       The order of a leaderboard. With `asc`, rank 1 is the lowest score. The default is `desc`, or the order of the
       `cursor`. Members with equal scores are ordered by name in both cases. For a log or list, the default is
-      `asc`, and `desc` reads from the end backward.
+      `asc`, and `desc` reads from the end backward. `from` and `next` then count from the end, but `index` still counts
+      from the start.
     schema: {type: string, enum: [asc, desc]}
   EntriesSince:
     name: since
@@ -146,11 +147,12 @@ parameters:
     in: header
     description: >-
       Preferences (RFC 7240), separated by commas. With `deadline=MS`, the client waits this many milliseconds from the
-      request's arrival, and the node rejects the request with `overloaded` if it expects to take longer. With `room`,
-      an empty `POST /state/read` is rejected in that way if new writes are rejected or would wait long. With
-      `return=minimal`, the response to a write of a state omits the state. With `retry`, which marks an attempt after
-      one with an unknown outcome, the node records a final rejection under the `Idempotency-Key`. Unknown or invalid
-      preferences are ignored.
+      request's arrival, and the node rejects the request with `overloaded` if it expects to take longer. A long poll
+      that has begun ignores the deadline. With `room`, an empty `POST /state/read` is rejected in that way if new
+      writes are rejected or would wait long. With `return=minimal`, the response to a write of a state omits the state.
+      With `return=representation`, the response to a score or an append includes a state above 64 KiB. With `retry`,
+      which marks an attempt after one with an unknown outcome, the node records a final rejection under the
+      `Idempotency-Key`. Unknown or invalid preferences are ignored.
     schema: {type: string}
   RequestId:
     name: X-Request-Id
@@ -190,7 +192,8 @@ parameters:
       Why the request is made. The text is stored as `reason` in the request's audit entry, in this region only. It is
       UTF-8 without NUL, 1 to 1024 bytes after percent-decoding; a browser sends `encodeURIComponent(text)`. A percent sign
       must be written as `%25`, and `+` is a plus sign. The header is not part of the request that an `Idempotency-Key`
-      identifies. A token without a write scope may send it 10 times per second (429 `rate_limited`).
+      identifies. A token without a write scope may send it 10 times per second (429 `rate_limited`). While the audit
+      log is unusable, further writes with a reason get 503 `store_unavailable`.
     schema: {type: string, minLength: 1, maxLength: 3072}
     example: Refund%20for%20ticket%204711
   CausalToken:
@@ -245,7 +248,10 @@ parameters:
     description: |
       With `borrow`, each home that the write obtains from another region returns there, in the commit that holds the
       write. It also returns if the write fails. With `claim`, the homes of all aggregates of a successful write stay in
-      this region, even if the schema has `"homeFollows":"player"`, and those of a rejected write return.
+      this region, even if the schema has `"homeFollows":"player"`, and those of a rejected write return. A concurrent
+      write that does not borrow ends a loan, and keeps the home. A borrowing region never runs the aggregate's timers.
+      It takes from a pool only what it spends, but the rights that it adds to a bounded counter stay in its region. A
+      new aggregate's home returns to the region to which its id is assigned.
 
       The header has no effect on aggregates without homes. `claim` has no effect with a player token, and moves no home
       in a dry run, in a retry that returns an earlier result, or if the change's `once` name is already used. Each event
@@ -264,12 +270,14 @@ parameters:
     description: |
       A unique key that makes the request safe to retry. If the request is repeated with the same key, the write is
       applied only once and the response reports the original result. Another region recognizes the key as soon as the
-      write has replicated to it. This also applies to a write that did not change the state.
+      write has replicated to it. This also applies to a write that did not change the state. If the aggregate has been
+      erased, a retry on a `/state` route returns 204.
 
       Keys are not recorded for volatile types. A write to a volatile aggregate is therefore rejected with
       `volatile_type` if it has a key and is unsafe to repeat. The unsafe operations are `insert`, `delete`, `score`
       with `by`, and `increment` without `once`. An `increment` with `once`, or a `reset`, is also unsafe after a `set`,
-      `unset` or `score` of the same field. All other writes accept a key.
+      `unset` or `score` of the same field. All other writes accept a key. In a client library, turn off the generated
+      key for a batch that is not atomic and has an unsafe write.
     schema: {type: string, minLength: 1, maxLength: 255}
     example: trade-17
   IdempotencyRegion:
@@ -279,7 +287,10 @@ parameters:
       The only region that may apply a write that has an `Idempotency-Key`. Another region returns the earlier result for
       the key, or 421 `wrong_region` if it has none. Send the same name with every attempt, so that a load balancer that
       changes the region cannot cause a second write. While the named region is suspended, and after it is retired, its
-      heir takes its place. `POST /state/read` with this header and no aggregates finds the heir.
+      heir takes its place. `POST /state/read` with this header and no aggregates finds the heir. Until a new
+      incarnation has caught up with a peer, a write that names its region gets 503 if its key is unknown. That applies
+      after `globalstate restore`, if the node's own records show that events are missing, or if the store was already
+      in use with `GS_SUSPEND_AFTER` and at least three regions.
     schema: {type: string}
   IfMatch:
     name: If-Match
@@ -287,6 +298,13 @@ parameters:
     description: >-
       One or more ETags, or `*`. The write is rejected with status 412 unless one of the ETags is the current one. With
       `*`, the write is rejected unless the aggregate exists.
+    schema: {type: string}
+  IfMatchPreview:
+    name: If-Match
+    in: header
+    description: >-
+      The `Preview-Tag` of one or more previews. The request is rejected with status 412, and writes nothing, unless one of
+      them is the tag that a new preview would have.
     schema: {type: string}
   IfNoneMatch:
     name: If-None-Match
@@ -356,6 +374,9 @@ headers:
       The tier that supplied the state (RFC 9211): `l1` is the node's memory, `l2` is Redis and `l3` is the region's
       database.
     schema: {type: string, pattern: "^globalstate; hit; detail=l[123]$"}
+  PreviewTag:
+    description: In a preview, identifies what the write would do. Send it as `If-Match` of that write.
+    schema: {type: string, pattern: "^\"[0-9a-f]{32}\"$"}
   PublicETag:
     {description: "Identifies the exact bytes of the response body.", required: true, schema: {type: string, pattern: "^\"[0-9a-f]{32}\"$"}}
   VaryEncoding:

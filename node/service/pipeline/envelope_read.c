@@ -208,7 +208,7 @@ static bool is_null(struct gs_slice value, bool packed) {
 static bool is_whole_float(struct gs_slice packed) {
     struct gs_buffer value = {0};
     struct gs_problem problem;
-    const bool is_whole = gs_msgpack_parse(packed, 1, &value, &problem) == 0 && value.failed == 0 &&
+    const bool is_whole = gs_msgpack_parse(packed, 1, &value, &problem) == 0 &&
                           gs_whole_read(gs_slice_make(value.bytes, value.length), &(int64_t){0});
     gs_buffer_close(&value);
     return is_whole;

@@ -7,6 +7,8 @@
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
 
+#include <string.h>
+
 /* Removes the first line, "Name: value" and CR LF, from `lines`. */
 static inline bool next_header(struct gs_slice *lines, struct gs_slice *ret_name, struct gs_slice *ret_value) {
     const uint8_t *end = lines->length > 0 ? memchr(lines->bytes, '\r', lines->length) : NULL;
@@ -49,9 +51,6 @@ static void write_json_headers(struct gs_slice lines, struct gs_buffer *out) {
     const uint8_t *escape = find_escape(lines);
     uint8_t *begin = gs_buffer_reserve(out, 2 * lines.length); /* every byte escaped, and a line's punctuation */
     uint8_t *at = begin;
-    if (begin == NULL) {
-        return;
-    }
     while (next_header(&lines, &name, &value)) {
         *at++ = '"';
         at = put(put(at, name.bytes, name.length), "\":\"", 3);
@@ -76,11 +75,10 @@ static void write_json(struct gs_slice id, int status, struct gs_slice lines, st
     write_json_headers(lines, out);
     gs_buffer_text(out, body.rest.length > 0 ? "},\"body\":" : "}");
     const size_t length = body.lead.length + body.rest.length + 2;
-    if (gs_buffer_reserve(out, length) != NULL) { /* at once, because the braces would double the buffer */
-        out->length -= length;
-        gs_content_write(body, out);
-        gs_buffer_text(out, "}}");
-    }
+    gs_buffer_reserve(out, length); /* at once, because the braces would double the buffer */
+    out->length -= length;
+    gs_content_write(body, out);
+    gs_buffer_text(out, "}}");
 }
 
 static void write_packed(struct gs_slice id, int status, struct gs_slice lines, struct gs_content body,
@@ -123,9 +121,9 @@ void gs_envelope_write_response(const struct gs_request *request, struct gs_slic
         gs_buffer_text(scratch, "\r\n");
     }
     gs_response_write_headers(request, scratch);
-    if (scratch->failed != 0 || response->headers.failed != 0 || response->body.failed != 0) {
-        gs_buffer_close(scratch);
-        out->failed = GS_ENOMEM;
+    if (packed && body.rest.length > 0 &&
+        (response->content_type == NULL || strcmp(response->content_type, GS_MSGPACK_MEDIA_TYPE) != 0)) {
+        out->failed = GS_EINVAL; /* the body could not be converted, so the connection must end */
         return;
     }
     (packed ? write_packed : write_json)(id, response->status, gs_slice_make(scratch->bytes, scratch->length), body,
@@ -144,11 +142,7 @@ void gs_envelope_write_fault(const char *id, const struct gs_fault *fault, struc
         gs_json_text(out, "id", id);
         gs_buffer_byte(out, ',');
     }
-    if (document.failed != 0) {
-        out->failed = document.failed;
-    } else {
-        gs_buffer_append(out, document.bytes + 1, document.length - 1);
-    }
+    gs_buffer_append(out, document.bytes + 1, document.length - 1);
     gs_buffer_byte(out, '}');
     gs_buffer_close(&document);
 }

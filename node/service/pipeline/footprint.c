@@ -4,13 +4,9 @@
 
 #include <string.h>
 
-static int add_name(struct gs_arena *arena, struct gs_slice type, struct gs_slice id, struct gs_footprint *footprint) {
-    int error =
-        gs_arena_grow(arena, &footprint->names, footprint->count, &footprint->capacity, 1, sizeof *footprint->names);
-    if (error == 0) {
-        footprint->names[footprint->count++] = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
-    }
-    return error;
+static void add_name(struct gs_arena *arena, struct gs_slice type, struct gs_slice id, struct gs_footprint *footprint) {
+    gs_arena_grow(arena, &footprint->names, footprint->count, &footprint->capacity, 1, sizeof *footprint->names);
+    footprint->names[footprint->count++] = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
 }
 
 struct collection {
@@ -18,16 +14,16 @@ struct collection {
     struct gs_footprint *footprint;
 };
 
-static int collect(void *context, struct gs_slice type, struct gs_slice id) {
+static void collect(void *context, struct gs_slice type, struct gs_slice id) {
     const struct collection *collection = context;
-    return add_name(collection->arena, type, id, collection->footprint);
+    add_name(collection->arena, type, id, collection->footprint);
 }
 
-static int visit_body(struct gs_request *request, struct gs_slice body, enum gs_body_kind kind,
-                      struct gs_footprint *footprint) {
+static void visit_body(struct gs_request *request, struct gs_slice body, enum gs_body_kind kind,
+                       struct gs_footprint *footprint) {
     struct collection collection = {.arena = &request->arena, .footprint = footprint};
     request->body = body;
-    return gs_body_names_visit(request, kind, collect, &collection);
+    gs_body_names_visit(request, kind, collect, &collection);
 }
 
 /* The service chooses among several tags of If-Match by reading the aggregate. */
@@ -44,16 +40,21 @@ static int visit_route(struct gs_request *request, const struct gs_target *targe
     if (gs_slice_is(segments[0], "state") && (count == 3 || (count == 4 && gs_slice_is(segments[3], "entries")))) {
         footprint->is_write = (request->method & (GS_METHOD_PUT | GS_METHOD_PATCH | GS_METHOD_DELETE)) != 0;
         footprint->reads_first = footprint->is_write && has_tag_list(request);
-        const bool is_valid = gs_id_valid(segments[1]) && gs_id_valid(segments[2]);
-        return is_valid ? add_name(&request->arena, segments[1], segments[2], footprint) : 0;
+        if (gs_id_valid(segments[1]) && gs_id_valid(segments[2])) {
+            add_name(&request->arena, segments[1], segments[2], footprint);
+        }
+        return 0;
     }
     if (gs_slice_is(segments[0], "state") && count == 2) {
-        bool reads_several = is_post && gs_slice_is(segments[1], "read");
-        return reads_several ? visit_body(request, body, GS_BODY_READ, footprint) : 0;
+        if (is_post && gs_slice_is(segments[1], "read")) {
+            visit_body(request, body, GS_BODY_READ, footprint);
+        }
+        return 0;
     }
     if (gs_slice_is(segments[0], "events") && count == 1 && is_post) {
         footprint->is_write = true;
-        return visit_body(request, body, GS_BODY_EVENTS, footprint);
+        visit_body(request, body, GS_BODY_EVENTS, footprint);
+        return 0;
     }
     if (gs_slice_is(segments[0], "actions") && count == 2 && is_post) {
         footprint->is_write = true; /* its aggregates are unknown until it runs, so no request waits for it */

@@ -14,8 +14,7 @@ struct gs_footprint {
 
 /* Finds the aggregates that a request names in its path or in `body`. gs_request_init must have prepared the request.
  * Names are decoded as the handlers decode them, and invalid ones are omitted. Returns 0, or an error in
- * request->fault: GS_EROUTE for a route that is not available over WebSocket, GS_EREQUEST for a malformed path, or
- * GS_ENOMEM. */
+ * request->fault: GS_EROUTE for a route that is not available over WebSocket, or GS_EREQUEST for a malformed path. */
 int gs_footprint_find(struct gs_request *request, struct gs_slice body, struct gs_footprint *ret_footprint);
 
 #endif

@@ -44,7 +44,7 @@ static void check(struct gs_ordering *ordering, struct gs_ordering_member *membe
     }
 }
 
-/* Returns the existing queue or a new one, or NULL when out of memory. */
+/* Returns the existing queue or a new one. */
 static struct gs_ordering_queue *find_queue(struct gs_ordering *ordering, const void *connection,
                                             const struct gs_read_key *name) {
     const struct gs_slice type = name->aggregate_type;
@@ -53,15 +53,13 @@ static struct gs_ordering_queue *find_queue(struct gs_ordering *ordering, const 
     const size_t length = sizeof address + type.length + 1 + id.length;
     struct gs_table_entry *existing = NULL;
     struct gs_ordering_queue *queue = gs_memory_alloc(gs_recycler_memory(&ordering->recycler), sizeof *queue + length);
-    if (queue == NULL) {
-        return NULL;
-    }
     *queue = (struct gs_ordering_queue){.entry.key = {.bytes = (const uint8_t *)queue->key, .length = length}};
     memcpy(queue->key, &address, sizeof address);
     memcpy(queue->key + sizeof address, type.bytes, type.length);
     queue->key[sizeof address + type.length] = '/';
     memcpy(queue->key + length - id.length, id.bytes, id.length);
-    if (gs_table_insert_new(&ordering->table, &queue->entry, &existing) != 0 || existing != NULL) {
+    gs_table_insert_new(&ordering->table, &queue->entry, &existing);
+    if (existing != NULL) {
         gs_memory_free(&ordering->recycler.memory, queue, sizeof *queue + length);
         return (struct gs_ordering_queue *)existing;
     }
@@ -76,15 +74,12 @@ struct gs_read_key gs_ordering_queue_name(const struct gs_ordering_queue *queue)
                                 .aggregate_id = gs_slice_make(type + slash + 1, length - slash - 1)};
 }
 
-int gs_ordering_join(struct gs_ordering *ordering, const void *connection, struct gs_ordering_member *member,
-                     const struct gs_read_key *names, uint32_t count) {
+void gs_ordering_join(struct gs_ordering *ordering, const void *connection, struct gs_ordering_member *member,
+                      const struct gs_read_key *names, uint32_t count) {
     member->number = ++ordering->joined;
     member->places = count > 1 ? calloc(count, sizeof *member->places) : &member->only;
     for (uint32_t i = 0; i < count; i++) {
-        struct gs_ordering_queue *queue = member->places != NULL ? find_queue(ordering, connection, &names[i]) : NULL;
-        if (queue == NULL) {
-            return GS_ENOMEM;
-        }
+        struct gs_ordering_queue *queue = find_queue(ordering, connection, &names[i]);
         if (queue->last != NULL && queue->last->member == member) {
             continue;
         }
@@ -95,7 +90,6 @@ int gs_ordering_join(struct gs_ordering *ordering, const void *connection, struc
         queue->last = place;
     }
     check(ordering, member);
-    return 0;
 }
 
 void gs_ordering_leave(struct gs_ordering *ordering, struct gs_ordering_member *member) {

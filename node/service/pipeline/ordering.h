@@ -48,10 +48,10 @@ void gs_ordering_open(struct gs_ordering *ordering, void (*ready)(struct gs_orde
 /* Frees the table of queues. gs_ordering_leave must have been called for every request. */
 void gs_ordering_close(struct gs_ordering *ordering);
 
-/* Appends a request to the connection's queue for each aggregate in `names`. The names must be valid, and may repeat.
- * After GS_ENOMEM, call gs_ordering_leave. */
-int gs_ordering_join(struct gs_ordering *ordering, const void *connection, struct gs_ordering_member *member,
-                     const struct gs_read_key *names, uint32_t count);
+/* Appends a request to the connection's queue for each aggregate in `names`. The names must be valid, and may
+ * repeat. */
+void gs_ordering_join(struct gs_ordering *ordering, const void *connection, struct gs_ordering_member *member,
+                      const struct gs_read_key *names, uint32_t count);
 /* Removes a request that has finished, or will never start, from its queues. The requests behind it may then start. */
 void gs_ordering_leave(struct gs_ordering *ordering, struct gs_ordering_member *member);
 

@@ -5,7 +5,7 @@
 #include <globalstate/memory.h>
 
 struct gs_outbox {
-    struct gs_buffer bytes; /* the length-prefixed messages; bytes.failed is set if memory has run out */
+    struct gs_buffer bytes; /* the length-prefixed messages; bytes.failed is set if one was lost */
     size_t taken;           /* the length of the prefix of `bytes` that gs_outbox_take has consumed */
 };
 

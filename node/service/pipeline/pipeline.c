@@ -147,15 +147,13 @@ static void on_command(void *context) {
 
 struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct gs_pipelines_config *config) {
     struct gs_pipelines *all = calloc(1, sizeof *all);
-    if (all != NULL) {
-        all->service = service;
-        all->config = *config;
-        gs_ordering_open(&all->ordering, on_ready);
-        STAILQ_INIT(&all->runnable);
-        STAILQ_INIT(&all->outgoing);
-        STAILQ_INIT(&all->completed);
-        pthread_mutex_init(&all->lock, NULL);
-    }
+    all->service = service;
+    all->config = *config;
+    gs_ordering_open(&all->ordering, on_ready);
+    STAILQ_INIT(&all->runnable);
+    STAILQ_INIT(&all->outgoing);
+    STAILQ_INIT(&all->completed);
+    pthread_mutex_init(&all->lock, NULL);
     return all;
 }
 
@@ -272,9 +270,7 @@ static bool is_out_of_order(const struct call *call) {
 static void handle_deferred(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
     if (!pipeline->cancelled) {
-        const int error =
-            call->deferred.handle(call->deferred.context, gs_slice_make(call->message, call->message_length));
-        pipeline->outbox.bytes.failed = error != 0 ? error : pipeline->outbox.bytes.failed;
+        call->deferred.handle(call->deferred.context, gs_slice_make(call->message, call->message_length));
         pipeline->all->config.wake(pipeline->owner);
     }
     pipeline->deferred_size -= call->size;
@@ -460,10 +456,8 @@ int64_t gs_pipelines_work(struct gs_pipelines *pipelines) {
 struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, struct gs_account *account, bool packed,
                                      void *owner) {
     struct gs_pipeline *pipeline = malloc(sizeof *pipeline);
-    if (pipeline != NULL) {
-        *pipeline = (struct gs_pipeline){.all = pipelines, .account = account, .owner = owner, .packed = packed};
-        STAILQ_INIT(&pipeline->stalled);
-    }
+    *pipeline = (struct gs_pipeline){.all = pipelines, .account = account, .owner = owner, .packed = packed};
+    STAILQ_INIT(&pipeline->stalled);
     return pipeline;
 }
 
@@ -518,17 +512,13 @@ static struct call *new_call(struct gs_pipeline *pipeline, const struct gs_calle
     if (call != NULL) {
         pipeline->all->spare_count--;
         LIST_REMOVE(call, of_pipeline);
-    } else if ((call = malloc(sizeof *call)) == NULL) {
-        return NULL;
+    } else {
+        call = malloc(sizeof *call);
     }
     memset(call, 0, offsetof(struct call, request));
     gs_local_memory_init(&call->local, call->block, sizeof call->block);
     call->message = gs_memory_alloc(&call->local.memory, value.length);
     call->message_length = value.length;
-    if (call->message == NULL) {
-        free(call);
-        return NULL;
-    }
     memcpy(call->message, value.bytes, value.length);
     call->pipeline = pipeline;
     call->size = value.length;
@@ -552,7 +542,7 @@ static void admit_player(struct call *call) {
 }
 
 /* A request that is rejected before routing names no aggregate. It still counts toward the rate limits. */
-static int enter_lanes(struct call *call) {
+static void enter_lanes(struct call *call) {
     struct gs_pipeline *pipeline = call->pipeline;
     struct gs_request *request = &call->request;
     struct gs_footprint footprint = {0};
@@ -566,55 +556,41 @@ static int enter_lanes(struct call *call) {
         call->size += (size_t)footprint.count * NAME_BYTES;
         pipeline->size += (size_t)footprint.count * NAME_BYTES;
     }
-    return gs_ordering_join(&pipeline->all->ordering, pipeline, &call->member, footprint.names, footprint.count);
+    gs_ordering_join(&pipeline->all->ordering, pipeline, &call->member, footprint.names, footprint.count);
 }
 
-int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value) {
+void gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value) {
     struct gs_problem problem;
     struct call *call = new_call(pipeline, caller, value);
-    if (call == NULL) {
-        return GS_ENOMEM;
-    }
     int error = gs_envelope_read(call->message, value.length, pipeline->packed, &call->envelope, &problem);
     if (call->envelope.id.length == 0) {
         gs_pipeline_send_error(pipeline, &problem);
         free_call(call);
-        return 0;
+        return;
     }
     gs_request_init(&call->request, &call->envelope.head, &call->local.memory);
     if (error != 0) {
         call->request.fault.problem = problem;
     }
     admit_player(call);
-    error = enter_lanes(call);
-    if (error != 0) {
-        discard(call);
-    }
+    enter_lanes(call);
     run_all(pipeline->all);
-    return error;
 }
 
-int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
-                      const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler) {
+void gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                       const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler) {
     if (count == 0) {
-        return handler.handle(handler.context, message);
+        handler.handle(handler.context, message);
+        return;
     }
     struct call *call = new_call(pipeline, caller, message);
-    if (call == NULL) {
-        return GS_ENOMEM;
-    }
     const size_t overhead = sizeof *call + (size_t)count * NAME_BYTES;
     call->deferred = handler;
     call->size += overhead;
     pipeline->size += overhead;
-    const int error = gs_ordering_join(&pipeline->all->ordering, pipeline, &call->member, names, count);
-    if (error != 0) {
-        free_call(call);
-        return error;
-    }
+    gs_ordering_join(&pipeline->all->ordering, pipeline, &call->member, names, count);
     pipeline->deferred_size += call->size;
     run_all(pipeline->all);
-    return 0;
 }
 
 void gs_pipeline_visit_queues(const struct gs_pipeline *pipeline,
@@ -644,11 +620,7 @@ size_t gs_pipeline_response_bytes(const struct gs_pipeline *pipeline) {
 }
 
 void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json) {
-    if (json->failed != 0) {
-        pipeline->outbox.bytes.failed = json->failed;
-    } else {
-        gs_outbox_add(&pipeline->outbox, gs_slice_make(json->bytes, json->length), pipeline->packed);
-    }
+    gs_outbox_add(&pipeline->outbox, gs_slice_make(json->bytes, json->length), pipeline->packed);
     pipeline->all->config.wake(pipeline->owner);
 }
 

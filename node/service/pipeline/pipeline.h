@@ -33,7 +33,7 @@ struct gs_pipelines_config {
 };
 
 /* Creates the state that all pipelines of one thread share; a pipeline runs the requests of one connection. Borrows the
- * service. Returns NULL when out of memory. */
+ * service. */
 struct gs_pipelines *gs_pipelines_new(struct gs_service *service, const struct gs_pipelines_config *config);
 /* Every pipeline must be closed, and gs_pipelines_busy false. NULL is allowed. */
 void gs_pipelines_free(struct gs_pipelines *pipelines);
@@ -45,8 +45,7 @@ bool gs_pipelines_busy(const struct gs_pipelines *pipelines);
 int64_t gs_pipelines_work(struct gs_pipelines *pipelines);
 
 /* Creates the pipeline that runs one connection's requests. `account` tracks a player's resource use, and is borrowed
- * until gs_pipeline_close; it is NULL for other clients. If `packed` is true, all messages are MessagePack. Returns
- * NULL when out of memory. */
+ * until gs_pipeline_close; it is NULL for other clients. If `packed` is true, all messages are MessagePack. */
 struct gs_pipeline *gs_pipeline_open(struct gs_pipelines *pipelines, struct gs_account *account, bool packed,
                                      void *owner);
 /* Ends the connection's `take` requests without leasing events. Call it when the client might not read any more
@@ -62,20 +61,18 @@ void gs_pipeline_cancel(struct gs_pipeline *pipeline);
 void gs_pipeline_close(struct gs_pipeline *pipeline);
 
 /* Starts the request in `value`, the "request" member of a client's message. `caller` must have passed
- * gs_service_admit. Both arguments are copied. An invalid request gets an error response. After GS_ENOMEM, close the
- * connection. */
-int gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value);
+ * gs_service_admit. Both arguments are copied. An invalid request gets an error response. */
+void gs_pipeline_receive(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice value);
 
 struct gs_message_handler {
-    int (*handle)(void *context, struct gs_slice message); /* an error ends the connection */
+    void (*handle)(void *context, struct gs_slice message);
     void *context;
 };
 
 /* Copies a message that is not a request, and passes it to `handler` once the connection's earlier requests and
- * messages for `names` have finished. That may happen during this call, but not after gs_pipeline_cancel. After
- * GS_ENOMEM, close the connection. */
-int gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
-                      const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler);
+ * messages for `names` have finished. That may happen during this call, but not after gs_pipeline_cancel. */
+void gs_pipeline_defer(struct gs_pipeline *pipeline, const struct gs_caller *caller, struct gs_slice message,
+                       const struct gs_read_key *names, uint32_t count, struct gs_message_handler handler);
 /* Calls `visit` with each type and id for which the connection has an unfinished request or a deferred message. The
  * names stay valid until one of these ends. */
 void gs_pipeline_visit_queues(const struct gs_pipeline *pipeline,

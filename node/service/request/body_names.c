@@ -10,57 +10,68 @@ struct walk {
     void *context;
 };
 
-typedef int (*element_fn)(const struct walk *walk, struct gs_slice value);
+typedef void (*element_fn)(const struct walk *walk, struct gs_slice value);
 
-static int visit_name(const struct walk *walk, struct gs_slice type, struct gs_slice id) {
-    return gs_id_valid(type) && gs_id_valid(id) ? walk->visit(walk->context, type, id) : 0;
-}
-
-static int visit_elements(const struct walk *walk, struct gs_slice array, element_fn visit) {
-    struct gs_reader reader;
-    int error = 0;
-    gs_reader_init(&reader, array.bytes, array.length);
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && error == 0; left--) {
-        error = visit(walk, gs_skip_value(&reader));
+static void visit_name(const struct walk *walk, struct gs_slice type, struct gs_slice id) {
+    if (gs_id_valid(type) && gs_id_valid(id)) {
+        walk->visit(walk->context, type, id);
     }
-    return error;
 }
 
-static int visit_change(const struct walk *walk, struct gs_slice value) {
+static void visit_elements(const struct walk *walk, struct gs_slice array, element_fn visit) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, array.bytes, array.length);
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
+        visit(walk, gs_skip_value(&reader));
+    }
+}
+
+static void visit_change(const struct walk *walk, struct gs_slice value) {
     struct gs_slice id = gs_map_text(value, "aggregateId");
     if (id.length == 0) {
         const struct gs_slice prefix = gs_map_text(value, "prefix");
         id = prefix.length > 0 && gs_shard_tag(prefix).length < prefix.length ? prefix : id;
     }
-    return visit_name(walk, gs_map_text(value, "aggregateType"), id);
+    visit_name(walk, gs_map_text(value, "aggregateType"), id);
 }
 
-static int visit_event(const struct walk *walk, struct gs_slice value) {
+static void visit_event(const struct walk *walk, struct gs_slice value) {
     const struct gs_slice changes = gs_map_get(value, "changes");
-    return changes.bytes != NULL ? visit_elements(walk, changes, visit_change) : visit_change(walk, value);
+    if (changes.bytes != NULL) {
+        visit_elements(walk, changes, visit_change);
+    } else {
+        visit_change(walk, value);
+    }
 }
 
-static int visit_batch(const struct walk *walk, struct gs_slice value) {
+static void visit_batch(const struct walk *walk, struct gs_slice value) {
     const struct gs_slice events = gs_map_get(value, "events");
-    return events.bytes != NULL ? visit_elements(walk, events, visit_event) : visit_event(walk, value);
+    if (events.bytes != NULL) {
+        visit_elements(walk, events, visit_event);
+    } else {
+        visit_event(walk, value);
+    }
 }
 
-static int visit_key(const struct walk *walk, struct gs_slice value) {
+static void visit_key(const struct walk *walk, struct gs_slice value) {
     const struct gs_slice type = gs_map_text(value, "type");
     const struct gs_slice id = gs_map_text(value, "id");
-    return visit_name(walk, type.length > 0 ? type : gs_map_text(value, "aggregateType"),
-                      id.length > 0 ? id : gs_map_text(value, "aggregateId"));
+    visit_name(walk, type.length > 0 ? type : gs_map_text(value, "aggregateType"),
+               id.length > 0 ? id : gs_map_text(value, "aggregateId"));
 }
 
-int gs_body_names_visit(struct gs_request *request, enum gs_body_kind kind, gs_body_name_fn visit, void *context) {
+void gs_body_names_visit(struct gs_request *request, enum gs_body_kind kind, gs_body_name_fn visit, void *context) {
     const struct walk walk = {.visit = visit, .context = context};
     const int depth_max = kind == GS_BODY_EVENTS ? EVENTS_DEPTH_MAX : READ_DEPTH_MAX;
     struct gs_fault fault = {0};
     int error = gs_request_parse_body(request, depth_max, &request->arena, &request->parsed.value, &fault);
     request->parsed.depth_max = depth_max;
     if (error != 0) {
-        return error == GS_ENOMEM ? error : 0;
+        return;
     }
-    return kind == GS_BODY_EVENTS ? visit_batch(&walk, request->parsed.value)
-                                  : visit_elements(&walk, gs_map_get(request->parsed.value, "aggregates"), visit_key);
+    if (kind == GS_BODY_EVENTS) {
+        visit_batch(&walk, request->parsed.value);
+    } else {
+        visit_elements(&walk, gs_map_get(request->parsed.value, "aggregates"), visit_key);
+    }
 }

@@ -7,12 +7,12 @@
 enum gs_body_kind { GS_BODY_EVENTS /* POST /events */, GS_BODY_READ /* POST /state/read */ };
 
 /* Receives a valid type and id, which live in the request's arena. A non-zero result ends the walk. */
-typedef int (*gs_body_name_fn)(void *context, struct gs_slice type, struct gs_slice id);
+typedef void (*gs_body_name_fn)(void *context, struct gs_slice type, struct gs_slice id);
 
 /* Calls `visit` for each aggregate that request->body names, in order, decoded as the handler decodes it. The parsed
  * body stays in request->parsed, where the handler reuses it. Invalid names and an invalid body are skipped, because
  * the handler reports them. If the node is to choose a new aggregate's id, the requested `prefix` is visited as the id,
- * provided that it determines the shard. Returns 0, GS_ENOMEM or the visitor's result. */
-int gs_body_names_visit(struct gs_request *request, enum gs_body_kind kind, gs_body_name_fn visit, void *context);
+ * provided that it determines the shard. */
+void gs_body_names_visit(struct gs_request *request, enum gs_body_kind kind, gs_body_name_fn visit, void *context);
 
 #endif

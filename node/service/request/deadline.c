@@ -1,7 +1,7 @@
 #include "node/service/request/deadline.h"
 
 #include "node/base/clock.h"
-#include "node/runtime/gateway/gateway_load.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/service/context.h"
 #include "node/service/route.h"
 

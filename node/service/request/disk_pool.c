@@ -21,12 +21,10 @@ struct gs_disk_pool {
 
 struct gs_disk_pool *gs_disk_pool_new(const struct gs_priority *priority) {
     struct gs_disk_pool *pool = calloc(1, sizeof *pool);
-    if (pool != NULL) {
-        pool->priority = priority;
-        pool->end = &pool->first;
-        pthread_mutex_init(&pool->lock, NULL);
-        pthread_cond_init(&pool->changed, NULL);
-    }
+    pool->priority = priority;
+    pool->end = &pool->first;
+    pthread_mutex_init(&pool->lock, NULL);
+    pthread_cond_init(&pool->changed, NULL);
     return pool;
 }
 

@@ -22,8 +22,7 @@ struct gs_disk_job {
     uint64_t queued_ms;
 };
 
-/* Creates a pool whose threads have the scheduling priority `priority`, which is borrowed. Returns NULL when out of
- * memory. */
+/* Creates a pool whose threads have the scheduling priority `priority`, which is borrowed. */
 struct gs_disk_pool *gs_disk_pool_new(const struct gs_priority *priority);
 /* Runs the remaining jobs and joins the threads. NULL is allowed. */
 void gs_disk_pool_free(struct gs_disk_pool *pool);

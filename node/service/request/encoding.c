@@ -55,7 +55,7 @@ static bool prefers_msgpack(const struct gs_request *request) {
 
 static bool has_json(const struct gs_response *response) {
     const char *type = response->content_type;
-    return !response->streamed && response->status != 204 && response->status != 304 && response->body.failed == 0 &&
+    return !response->streamed && response->status != 204 && response->status != 304 &&
            gs_response_length(response) > 0 &&
            (type == NULL || strcmp(type, "application/json") == 0 || strcmp(type, "application/problem+json") == 0);
 }
@@ -69,11 +69,12 @@ void gs_response_encode(struct gs_request *request) {
         gs_content_write(gs_response_content(response), &response->body);
         response->omits_servers_part = false;
     }
-    if (response->body.failed != 0) {
-        return;
-    }
     struct gs_buffer packed = {.memory = response->body.memory};
     gs_msgpack_from_json(gs_response_body(response), &packed);
+    if (packed.failed != 0) { /* MessagePack cannot hold one of the strings, so the response stays JSON */
+        gs_buffer_close(&packed);
+        return;
+    }
     gs_buffer_close(&response->body);
     response->body = packed;
     response->content_type = GS_MSGPACK_MEDIA_TYPE;

@@ -11,8 +11,8 @@
 bool gs_request_sends_msgpack(const struct gs_request *request);
 
 /* Converts a JSON response or a problem document to MessagePack if the Accept header prefers that. Streams are not
- * converted, nor are responses of routes that need no token, because shared caches may store them. Sets
- * response.body.failed when out of memory. */
+ * converted, nor are responses of routes that need no token, because shared caches may store them. A response also
+ * stays JSON if one of its strings cannot be converted. */
 void gs_response_encode(struct gs_request *request);
 
 #endif

@@ -27,10 +27,6 @@ int gs_follower_enter(struct gs_request *request, struct gs_fault *fault) {
     void *state = request->state;
     struct gs_long_waits **slot = gs_step_state(request, sizeof(struct gs_long_waits *), leave);
     request->state = state;
-    if (slot == NULL) {
-        leave(&waits);
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *slot = waits;
     request->deadline_ms = 0;
     return 0;
@@ -85,9 +81,6 @@ int gs_event_stream_send(struct gs_request *request, uint64_t *sent_ms, gs_step_
             return gs_step_then(request, next);
         }
         gs_buffer_text(&response->body, ": \n\n");
-    }
-    if (response->body.failed != 0) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
     }
     *sent_ms = now_ms;
     response->status = 200;

@@ -10,9 +10,9 @@
 
 enum { GS_TOKEN_CHECK_MS = 1000 /* a waiting request checks its token at least this often */ };
 
-/* Counts the request toward the limit on requests that wait for changes, until its handling ends. Returns 0,
- * GS_EOVERLOADED if the limit is reached, or GS_ENOMEM. The client has asked for this wait, so it ends the
- * request's deadline (deadline.h). */
+/* Counts the request toward the limit on requests that wait for changes, until its handling ends. Returns 0, or
+ * GS_EOVERLOADED if the limit is reached. The client has asked for this wait, so it ends the request's deadline
+ * (deadline.h). */
 int gs_follower_enter(struct gs_request *request, struct gs_fault *fault);
 /* Returns 0 while the request's token is accepted; otherwise GS_EBANNED or GS_ETOKEN. */
 int gs_follower_authorize(struct gs_request *request, struct gs_fault *fault);

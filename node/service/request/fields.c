@@ -12,8 +12,8 @@
 static struct gs_slice quote(struct gs_slice text, struct gs_arena *arena) {
     struct gs_buffer out = {0};
     gs_json_write_string(text.bytes, text.length, &out);
-    const void *copy = out.failed == 0 ? gs_arena_copy(arena, out.bytes, out.length) : NULL;
-    struct gs_slice quoted = gs_slice_make(copy, copy != NULL ? out.length : 0);
+    const void *copy = gs_arena_copy(arena, out.bytes, out.length);
+    struct gs_slice quoted = gs_slice_make(copy, out.length);
     gs_buffer_close(&out);
     return quoted;
 }
@@ -27,22 +27,17 @@ int gs_field_parse(struct gs_slice text, struct gs_arena *arena, struct gs_shown
     }
     gs_path_write(&path, &pointer);
     ret_field->pointer = quote(gs_slice_make(pointer.bytes, pointer.length), arena);
-    bool complete = pointer.failed == 0 && ret_field->pointer.bytes != NULL;
     gs_buffer_close(&pointer);
     ret_field->depth = path.depth;
     for (uint32_t i = 0; i < path.depth; i++) {
         ret_field->names[i] = quote(path.names[i], arena);
-        complete = complete && ret_field->names[i].bytes != NULL;
     }
-    return complete ? 0 : GS_ENOMEM;
+    return 0;
 }
 
 static int read_field(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field,
                       struct gs_fault *fault) {
     int error = gs_field_parse(text, arena, ret_field);
-    if (error == GS_ENOMEM) {
-        return gs_fault_set(fault, error);
-    }
     return error == 0 && ret_field->depth > 0
                ? 0
                : gs_problem_set(&fault->problem, GS_EINVAL, "fields",
@@ -62,15 +57,12 @@ int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, str
         if (ret_fields->count == GS_FIELDS_MAX) {
             return gs_problem_set(&fault->problem, GS_EINVAL, "fields", "names more than %d fields", GS_FIELDS_MAX);
         }
-        error = gs_arena_grow(&request->arena, &ret_fields->items, ret_fields->count, &capacity, 4,
-                              sizeof *ret_fields->items);
-        error = error != 0 ? error
-                           : gs_arena_grow(&request->arena, &ret_fields->paths, ret_fields->count, &path_capacity, 4,
-                                           sizeof *ret_fields->paths);
-        error = error != 0 ? gs_fault_set(fault, error)
-                           : read_field(text, &request->arena, &ret_fields->items[ret_fields->count], fault);
-        if (error == 0 && gs_path_parse(text, &request->arena, &ret_fields->paths[ret_fields->count]) != 0) {
-            error = gs_fault_set(fault, GS_ENOMEM);
+        gs_arena_grow(&request->arena, &ret_fields->items, ret_fields->count, &capacity, 4, sizeof *ret_fields->items);
+        gs_arena_grow(&request->arena, &ret_fields->paths, ret_fields->count, &path_capacity, 4,
+                      sizeof *ret_fields->paths);
+        error = read_field(text, &request->arena, &ret_fields->items[ret_fields->count], fault);
+        if (error == 0) { /* read_field has parsed the same text */
+            (void)gs_path_parse(text, &request->arena, &ret_fields->paths[ret_fields->count]);
         }
         ret_fields->count += error == 0 ? 1 : 0;
     }
@@ -166,8 +158,7 @@ static bool concerns(const struct gs_fields *fields, const struct gs_schema *ren
             text.length = quoted.length = 0;
             gs_path_write(&spellings.path, &text);
             gs_json_write_string(text.bytes, text.length, &quoted);
-            any = text.failed != 0 || quoted.failed != 0 ||
-                  is_in_line(gs_slice_make(quoted.bytes, quoted.length), pointer);
+            any = is_in_line(gs_slice_make(quoted.bytes, quoted.length), pointer);
         }
     }
     gs_buffer_close(&quoted);
@@ -181,8 +172,8 @@ static void write_concerned(const struct gs_fields *fields, struct gs_gateway *g
     struct gs_json_walk walk = gs_json_walk_into(json);
     struct gs_arena arena = {0};
     struct gs_schema renames = {0};
-    if (json.bytes[1] != ']' && gs_rename_table_find(gs_gateway_renames(gateway), type, &arena, &renames) != 0) {
-        out->failed = GS_ENOMEM;
+    if (json.bytes[1] != ']') {
+        gs_rename_table_find(gs_gateway_renames(gateway), type, &arena, &renames);
     }
     gs_buffer_byte(out, json.bytes[0]);
     while (gs_json_walk_next(&walk)) {
@@ -241,11 +232,11 @@ static void write_list(const struct gs_fields *fields, struct gs_gateway *gatewa
     gs_buffer_byte(out, '}');
 }
 
-int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response) {
+void gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response) {
     struct gs_buffer cut = {0};
     struct gs_slice whole = gs_response_body(response);
     if (response->shared != NULL || whole.length == 0 || (response->status != 200 && response->status != 201)) {
-        return 0;
+        return;
     }
     struct gs_json_walk walk = gs_json_walk_into(whole);
     if (gs_json_walk_next(&walk) && gs_slice_is(walk.name, "\"items\"")) { /* a list begins with "items" */
@@ -255,5 +246,4 @@ int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, st
     }
     gs_buffer_close(&response->body);
     response->body = cut;
-    return cut.failed;
 }

@@ -30,8 +30,7 @@ struct gs_fields {
     struct gs_path *paths; /* the fields of `items`, as parsed paths */
 };
 
-/* Parses the query parameter `fields`. Returns 0, GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG with the parameter's name in
- * `fault`. */
+/* Parses the query parameter `fields`. Returns 0, or GS_EINVAL or GS_ETOOBIG with the parameter's name in `fault`. */
 int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, struct gs_fault *fault);
 
 /* Appends the selected fields of the object that begins `state`. The slice may extend past the object. */
@@ -43,7 +42,7 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway 
 
 /* Removes the unselected fields from a successful response, which is a state document or has state documents as its
  * `items`. The handler of a cacheable response must do the filtering itself, because the ETag depends on the resulting
- * bytes. Returns 0 or GS_ENOMEM. */
-int gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response);
+ * bytes. */
+void gs_fields_cut(const struct gs_fields *fields, struct gs_gateway *gateway, struct gs_response *response);
 
 #endif

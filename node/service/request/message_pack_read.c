@@ -144,7 +144,7 @@ static int reject(const struct walk *walk, int error, const char *detail) {
         }
     }
     gs_buffer_byte(&pointer, 0);
-    (void)gs_problem_set(walk->problem, error, pointer.failed == 0 ? (const char *)pointer.bytes : NULL, "%s", detail);
+    (void)gs_problem_set(walk->problem, error, (const char *)pointer.bytes, "%s", detail);
     gs_buffer_close(&pointer);
     return error;
 }
@@ -260,7 +260,7 @@ int gs_msgpack_parse(struct gs_slice bytes, int depth_max, struct gs_buffer *out
         msgpack_unpack_next(&tree, (const char *)bytes.bytes, bytes.length, &offset) == MSGPACK_UNPACK_SUCCESS;
     error = decoded ? write_tree(&walk, &tree.data) : 0;
     msgpack_unpacked_destroy(&tree);
-    if (error == 0 && (!decoded || out->failed != 0)) {
+    if (error == 0 && !decoded) {
         error = gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     }
     return error;

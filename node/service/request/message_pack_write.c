@@ -50,18 +50,15 @@ struct containers {
     uint32_t count, capacity;
 };
 
-static int open_container(struct containers *all, struct gs_memory *memory, uint32_t parent) {
-    int error = gs_array_grow(memory, &all->items, all->count, &all->capacity, 32, sizeof *all->items);
-    if (error == 0) {
-        all->items[all->count++] = (struct container){.parent = parent};
-    }
-    return error;
+static void open_container(struct containers *all, struct gs_memory *memory, uint32_t parent) {
+    gs_array_grow(memory, &all->items, all->count, &all->capacity, 32, sizeof *all->items);
+    all->items[all->count++] = (struct container){.parent = parent};
 }
 
-static int count_elements(struct gs_slice json, struct gs_memory *memory, struct containers *all) {
+static void count_elements(struct gs_slice json, struct gs_memory *memory, struct containers *all) {
     uint32_t open = 0;
-    int error = open_container(all, memory, 0);
-    for (size_t at = 0; at < json.length && error == 0; at++) {
+    open_container(all, memory, 0);
+    for (size_t at = 0; at < json.length; at++) {
         const uint8_t byte = json.bytes[at];
         struct container *container = &all->items[open];
         if (byte == '}' || byte == ']') {
@@ -72,11 +69,10 @@ static int count_elements(struct gs_slice json, struct gs_memory *memory, struct
         if (byte == '"') {
             at = string_end(json, at);
         } else if (byte == '{' || byte == '[') {
-            error = open_container(all, memory, open);
+            open_container(all, memory, open);
             open = all->count - 1;
         }
     }
-    return error;
 }
 
 /* `literal` includes its quotes. */
@@ -136,11 +132,7 @@ static void write_values(struct gs_slice json, const struct container *next, str
 
 void gs_msgpack_from_json(struct gs_slice json, struct gs_buffer *out) {
     struct containers all = {0};
-    int error = count_elements(json, out->memory, &all);
-    if (error == 0) {
-        write_values(json, all.items + 1, out);
-    } else if (out->failed == 0) {
-        out->failed = error;
-    }
+    count_elements(json, out->memory, &all);
+    write_values(json, all.items + 1, out);
     gs_memory_free(out->memory, all.items, all.capacity * sizeof *all.items);
 }

@@ -112,19 +112,17 @@ static void write_document(struct outline *outline, struct gs_slice document) {
     gs_buffer_text(out, walk.is_map ? "}" : "");
 }
 
-int gs_outline_cut(const struct gs_request *request, struct gs_response *response) {
+void gs_outline_cut(const struct gs_request *request, struct gs_response *response) {
     struct outline outline = {.most = gs_query_uint(request, "outline")};
     struct gs_slice whole = gs_response_body(response);
     if (whole.length == 0 || response->status != 200) {
-        return 0;
+        return;
     }
     write_document(&outline, whole);
-    bool failed = outline.out.failed != 0 || outline.pointer.failed != 0 || outline.sizes.failed != 0;
     gs_buffer_close(&outline.pointer);
     gs_buffer_close(&outline.sizes);
     gs_buffer_close(&response->body);
     response->body = outline.out;
-    return failed ? GS_ENOMEM : 0;
 }
 
 struct typing {
@@ -153,17 +151,17 @@ static int write_type(void *context, const struct gs_path *path, int type) {
         gs_json_key(typing->out, gs_slice_make(typing->pointer.bytes, typing->pointer.length));
         gs_json_text(typing->out, NULL, gs_type_name(type));
     }
-    return typing->pointer.failed;
+    return 0;
 }
 
-int gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs_schema *renames, uint64_t most,
-                           struct gs_buffer *out) {
+void gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs_schema *renames, uint64_t most,
+                            struct gs_buffer *out) {
     struct typing typing = {.aggregate = aggregate, .renames = renames, .most = most, .out = out};
     const struct gs_path root = {0};
     gs_json_object(out, "types");
-    int error =
-        gs_aggregate_is_visible(aggregate) ? gs_aggregate_visit_fields(aggregate, &root, write_type, &typing) : 0;
+    if (gs_aggregate_is_visible(aggregate)) {
+        gs_aggregate_visit_fields(aggregate, &root, write_type, &typing);
+    }
     gs_json_end_object(out);
     gs_buffer_close(&typing.pointer);
-    return error;
 }

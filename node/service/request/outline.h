@@ -15,13 +15,12 @@
 bool gs_outline_is_wanted(const struct gs_request *request);
 
 /* Truncates each object and array in the response's states to the number of entries in the `outline` parameter. The
- * response must be successful, and be a state document or have state documents as its `items`. Returns 0 or
- * GS_ENOMEM. */
-int gs_outline_cut(const struct gs_request *request, struct gs_response *response);
+ * response must be successful, and be a state document or have state documents as its `items`. */
+void gs_outline_cut(const struct gs_request *request, struct gs_response *response);
 
 /* Appends the JSON member "types":{"/gold":"counter",…}, which gives the types of the aggregate's fields. It lists only
- * the first `most` fields of each map. Returns 0 or GS_ENOMEM. */
-int gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs_schema *renames, uint64_t most,
-                           struct gs_buffer *out);
+ * the first `most` fields of each map. */
+void gs_outline_write_types(const struct gs_aggregate *aggregate, const struct gs_schema *renames, uint64_t most,
+                            struct gs_buffer *out);
 
 #endif

@@ -102,7 +102,7 @@ static int check_value(const struct gs_query_patterns *patterns, const struct gs
     case GS_QUERY_PATTERN:
         return gs_query_pattern_fits(patterns, query->pattern, value)
                    ? 0
-                   : gs_problem_set(problem, GS_EINVAL, query->name, "is malformed. Expected: %s", query->wanted);
+                   : gs_problem_set(problem, GS_EINVAL, query->name, "must be %s", query->wanted);
     case GS_QUERY_TIME:
         return read_time(value, &number) ? 0
                                          : gs_problem_set(problem, GS_EINVAL, query->name,

@@ -10,14 +10,14 @@ int gs_query_patterns_open(struct gs_query_patterns *patterns, struct gs_problem
         count++;
     }
     patterns->compiled = calloc(count + 1, sizeof *patterns->compiled);
-    for (; patterns->compiled != NULL && patterns->count < count; patterns->count++) {
+    for (; patterns->count < count; patterns->count++) {
         if (regcomp(&patterns->compiled[patterns->count], gs_route_patterns[patterns->count],
                     REG_EXTENDED | REG_NOSUB) != 0) {
             return gs_problem_set(problem, GS_EINVAL, NULL, "the OpenAPI document has an invalid pattern: %s",
                                   gs_route_patterns[patterns->count]);
         }
     }
-    return patterns->compiled != NULL ? 0 : gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory for the routes");
+    return 0;
 }
 
 void gs_query_patterns_close(struct gs_query_patterns *patterns) {

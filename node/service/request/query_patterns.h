@@ -13,8 +13,8 @@ struct gs_query_patterns {
     size_t count;
 };
 
-/* Compiles the regular expressions for query parameters. Returns 0, GS_ENOMEM, or GS_EINVAL if one is not valid in
- * POSIX. Close `patterns` even after an error. */
+/* Compiles the regular expressions for query parameters. Returns 0, or GS_EINVAL if one is not valid in POSIX. Close
+ * `patterns` even after an error. */
 int gs_query_patterns_open(struct gs_query_patterns *patterns, struct gs_problem *problem);
 void gs_query_patterns_close(struct gs_query_patterns *patterns);
 

@@ -136,16 +136,12 @@ int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_a
     int error = gs_request_sends_msgpack(request)
                     ? gs_msgpack_parse(request->body, depth_max, &value, &fault->problem)
                     : gs_text_parse_json(request->body, depth_max, &value, &fault->problem);
-    if (error == 0 && value.failed != 0) {
-        error = gs_fault_set(fault, value.failed);
-    }
     if (error == GS_ETOOBIG) { /* too many values; the same to a client as too many bytes */
         fault->problem.code = error = GS_EBODY;
     }
     if (error == 0) {
         const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
-        *ret_value = gs_slice_make(copy, copy == NULL ? 0 : value.length);
-        error = copy == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
+        *ret_value = gs_slice_make(copy, value.length);
     }
     gs_buffer_close(&value);
     return error;

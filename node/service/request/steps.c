@@ -4,7 +4,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
-#include "node/runtime/gateway/pacing.h"
+#include "node/core/log/beat.h"
 #include "node/service/access/budget.h"
 #include "node/service/access/caller.h"
 #include "node/service/access/player.h"
@@ -19,19 +19,16 @@ struct gs_cleanup {
     void *object;
 };
 
-static bool add_cleanup(struct gs_request *request, void (*close)(void *object), void *object) {
+static void add_cleanup(struct gs_request *request, void (*close)(void *object), void *object) {
     struct gs_cleanup *cleanup = gs_arena_alloc(&request->arena, sizeof *cleanup);
-    if (cleanup != NULL) {
-        *cleanup = (struct gs_cleanup){.next = request->steps.cleanups, .close = close, .object = object};
-        request->steps.cleanups = cleanup;
-    }
-    return cleanup != NULL;
+    *cleanup = (struct gs_cleanup){.next = request->steps.cleanups, .close = close, .object = object};
+    request->steps.cleanups = cleanup;
 }
 
 void *gs_step_state(struct gs_request *request, size_t size, void (*close)(void *state)) {
     void *state = gs_arena_alloc(&request->arena, size);
-    if (state == NULL || (close != NULL && !add_cleanup(request, close, state))) {
-        return NULL;
+    if (close != NULL) {
+        add_cleanup(request, close, state);
     }
     request->state = memset(state, 0, size);
     return state;
@@ -43,10 +40,7 @@ static void free_command(void *command) {
 
 struct gs_command *gs_step_command(struct gs_request *request, enum gs_command_kind kind) {
     struct gs_command *command = gs_command_new(kind);
-    if (command != NULL && !add_cleanup(request, free_command, command)) {
-        gs_command_free(command);
-        return NULL;
-    }
+    add_cleanup(request, free_command, command);
     return command;
 }
 
@@ -119,9 +113,6 @@ static int check_command(struct gs_request *request, struct gs_response *respons
 }
 
 int gs_await_success(struct gs_request *request, struct gs_command *command, gs_step_fn next) {
-    if (command == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     gs_step_push(request, next);
     return gs_await_command(request, command, check_command);
 }
@@ -343,7 +334,7 @@ static int begin_wait(struct gs_request *request) {
         steps->pending =
             (struct gs_pending_command){.done = steps->completion.wake, .context = steps->completion.context};
         steps->pending.awaits_copies = on_awaiting_copies;
-        steps->pending.may_be_paced = gs_pacing_applies(request->caller->previous_request_us, request->begun_us);
+        steps->command->is_independent = gs_beat_is_quiet(request->caller->previous_request_us, request->begun_us);
         if (steps->completion.submit != NULL) {
             steps->completion.submit(steps->completion.context);
             return GS_PENDING;
@@ -354,9 +345,6 @@ static int begin_wait(struct gs_request *request) {
     case GS_AWAIT_SIGNAL:
         return begin_signal_wait(request);
     case GS_AWAIT_OUTPUT:
-        if (request->response.body.failed != 0) {
-            return gs_fault_set(&request->fault, request->response.body.failed);
-        }
         return request->cancelled ? fail_cancelled(request) : GS_PENDING;
     case GS_AWAIT_BODY:
         return GS_PENDING;

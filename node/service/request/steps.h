@@ -27,9 +27,9 @@ enum { GS_PENDING = 1000, GS_STEPS_MAX = 12 /* the most steps that can be schedu
 
 /* Allocates `size` zeroed bytes for a handler's data in the request's arena, and points request->state to them. Unless
  * NULL, `close` is called with the data when the request's handling ends, whatever the outcome, in reverse order of
- * allocation. Returns NULL when out of memory. */
+ * allocation. */
 void *gs_step_state(struct gs_request *request, size_t size, void (*close)(void *state));
-/* Creates a command that is freed when the request's handling ends. Returns NULL when out of memory. */
+/* Creates a command that is freed when the request's handling ends. */
 struct gs_command *gs_step_command(struct gs_request *request, enum gs_command_kind kind);
 
 /* Pushes `step` onto the request's stack of callbacks. It runs after the current callback, and all callbacks pushed
@@ -44,8 +44,7 @@ int gs_step_then(struct gs_request *request, gs_step_fn next);
 /* Submits a command to the node's state machine (the core). `next` runs when the command has finished, even if
  * command->error is set, and can get it from gs_step_result. This wait cannot be cancelled. */
 int gs_await_command(struct gs_request *request, struct gs_command *command, gs_step_fn next);
-/* Works like gs_await_command, but an error of the command fails the request. A NULL `command` fails it with
- * GS_ENOMEM. */
+/* Works like gs_await_command, but an error of the command fails the request. */
 int gs_await_success(struct gs_request *request, struct gs_command *command, gs_step_fn next);
 /* The command that the request has waited for last. */
 struct gs_command *gs_step_result(const struct gs_request *request);

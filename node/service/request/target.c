@@ -17,9 +17,6 @@ static int hex_digit(uint8_t c) {
 static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, struct gs_slice *ret_decoded,
                   struct gs_fault *fault) {
     uint8_t *bytes = gs_arena_alloc(arena, text.length + 1);
-    if (bytes == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     size_t length = 0;
     for (size_t i = 0; i < text.length; i++) {
         uint8_t c = text.bytes[i];

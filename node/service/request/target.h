@@ -25,8 +25,7 @@ struct gs_target {
 };
 
 /* Splits and percent-decodes a request's path and query into `arena`. `path` begins with "/"; `query` may be NULL.
- * Returns 0, GS_EREQUEST if they are malformed, GS_EROUTE if the path has more segments than any route, or
- * GS_ENOMEM. */
+ * Returns 0, GS_EREQUEST if they are malformed, or GS_EROUTE if the path has more segments than any route. */
 int gs_target_parse(const char *path, const char *query, struct gs_arena *arena, struct gs_target *ret_target,
                     struct gs_fault *fault);
 

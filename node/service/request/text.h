@@ -15,7 +15,7 @@ static inline struct gs_slice gs_text_slice(const char *text) {
 /* gs_buffer_text for a string literal. It is inlined, so that the length and the copy are compiled as constants. */
 static inline __attribute__((always_inline)) void gs_text_append(struct gs_buffer *out, const char *literal) {
     const size_t length = strlen(literal);
-    if (out->failed == 0 && length < out->capacity - out->length) {
+    if (length < out->capacity - out->length) {
         memcpy(out->bytes + out->length, literal, length);
         out->length += length;
     } else {

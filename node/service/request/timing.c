@@ -54,13 +54,11 @@ void gs_request_note_subjects(struct gs_request *request, const struct gs_comman
     if (request->subjects == NULL) {
         request->subjects = gs_arena_copy(&request->arena, &(struct gs_request_subjects){0}, sizeof *request->subjects);
     }
-    if (request->subjects != NULL && awaited != NULL) {
+    if (awaited != NULL) {
         memcpy(request->subjects->regions, awaited->regions, sizeof awaited->regions);
         add_name(request->subjects, awaited->aggregate);
     }
-    if (request->subjects != NULL) {
-        add_aggregates(request->subjects, command);
-    }
+    add_aggregates(request->subjects, command);
 }
 
 const char *gs_timing_name(int kind) {

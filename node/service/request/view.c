@@ -53,9 +53,6 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
         return gs_step_then(request, next);
     }
     struct gs_command *command = gs_command_new(GS_COMMAND_READ);
-    if (command == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     request->view_key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
     command->request.read.keys = &request->view_key;
     command->request.read.count = 1;

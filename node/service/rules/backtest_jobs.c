@@ -15,10 +15,8 @@ struct gs_backtest_jobs {
 
 struct gs_backtest_jobs *gs_backtest_jobs_new(void) {
     struct gs_backtest_jobs *jobs = calloc(1, sizeof *jobs);
-    if (jobs != NULL) {
-        pthread_mutex_init(&jobs->lock, NULL);
-        gs_signal_init(&jobs->ended);
-    }
+    pthread_mutex_init(&jobs->lock, NULL);
+    gs_signal_init(&jobs->ended);
     return jobs;
 }
 

@@ -33,21 +33,19 @@ struct gs_backtest_job {
 
 struct gs_backtest_jobs;
 
-/* Returns NULL when out of memory. */
 struct gs_backtest_jobs *gs_backtest_jobs_new(void);
 /* Cancels all jobs and rejects new ones. NULL is allowed. */
 void gs_backtest_jobs_end(struct gs_backtest_jobs *jobs);
 /* Waits for the jobs' threads, and frees the jobs. All jobs must have been released. NULL is allowed. */
 void gs_backtest_jobs_free(struct gs_backtest_jobs *jobs);
 
-/* Allocates a zeroed job, or returns NULL when out of memory. If the job does not start, free it with
- * gs_backtest_job_free. */
+/* Allocates a zeroed job. If the job does not start, free it with gs_backtest_job_free. */
 struct gs_backtest_job *gs_backtest_job_new(void);
 void gs_backtest_job_free(struct gs_backtest_job *job);
 
 /* Starts the job and takes ownership of it on success. The caller may use it until gs_backtest_jobs_release. Returns
  * GS_EOVERLOADED if GS_BACKTEST_JOBS_RUNNING jobs are running or all retained jobs are in use; other errors are
- * GS_ESHUTDOWN and GS_ENOMEM. */
+ * GS_ESHUTDOWN and GS_ENOMEM (the thread cannot start). */
 int gs_backtest_jobs_start(struct gs_backtest_jobs *jobs, struct gs_backtest_job *job);
 /* Returns the job, which the caller must release, or NULL if no job has this id. */
 struct gs_backtest_job *gs_backtest_jobs_find(struct gs_backtest_jobs *jobs, struct gs_slice id);

@@ -124,7 +124,6 @@ static int read_origins(struct gs_request *request, struct gs_backtest_job *job,
         backtest->origin_count = look.past.origin_count;
         backtest->origins =
             gs_arena_copy(&job->arena, look.past.origins, look.past.origin_count * sizeof *look.past.origins);
-        error = backtest->origins == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_look_close(&look);
     return error;
@@ -298,22 +297,17 @@ static int start_job(struct gs_request *request, struct gs_response *response, s
 static int inherit_names(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_backtest_job *job = ((const struct watch *)request->state)->job;
     struct gs_schema_names names;
-    int error = gs_schema_names_read(request->view, &job->arena, &names);
+    gs_schema_names_read(request->view, &job->arena, &names);
     (void)response;
-    error = error != 0 ? error : gs_schema_inherit(&job->rules.schema, names.links, &job->arena);
-    return error != 0 ? gs_fault_set(fault, error) : gs_await_look(request, start_job);
+    (void)fault;
+    gs_schema_inherit(&job->rules.schema, names.links, &job->arena);
+    return gs_await_look(request, start_job);
 }
 
 int gs_handle_check_rules(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
     (void)response;
-    if (watch == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     watch->job = gs_backtest_job_new();
-    if (watch->job == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = read_body(request, watch->job, fault);
     return error != 0
                ? error
@@ -323,9 +317,6 @@ int gs_handle_check_rules(struct gs_request *request, struct gs_response *respon
 /* `cancels`: the job is cancelled first. */
 static int respond(struct gs_request *request, bool cancels, struct gs_response *response, struct gs_fault *fault) {
     struct watch *watch = gs_step_state(request, sizeof *watch, close_watch);
-    if (watch == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     struct gs_backtest_job *job = gs_backtest_jobs_find(request->service->backtests, request->target.segments[2]);
     *watch = (struct watch){.job = job, .started = true};
     if (job == NULL || gs_history_went_back(job->backtest.pool, job->generation)) {

@@ -6,9 +6,10 @@
     x-aggregates: named
     summary: Backtest a schema
     description: >-
-      Reports which past events the given schema would have rejected. A backtest changes nothing. Each event in the time
-      range is validated against the state at the time of the event, using only the rules for the fields that the event
-      changes. A backtest that takes longer than three seconds continues as a background job.
+      Reports which past events the given schema would have rejected. A backtest changes nothing, and still applies the
+      violating events to its own states. The latest 16 results remain until the node stops or loses events. Each event
+      in the time range is validated against the state at the time of the event, using only the rules for the fields
+      that the event changes. A backtest that takes longer than three seconds continues as a background job.
     requestBody:
       required: true
       content:

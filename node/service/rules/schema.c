@@ -49,16 +49,12 @@ static int parse(struct gs_slice json, struct gs_buffer *out) {
     return gs_json_parse((const char *)json.bytes, json.length, GS_VALUE_DEPTH_MAX + 8, out, &problem);
 }
 
-/* The document of a schema's state, as it was sent. 0 or GS_ENOMEM. */
-static int write_schema(struct gs_slice state, struct gs_buffer *out) {
+/* The document of a schema's state, as it was sent. */
+static void write_schema(struct gs_slice state, struct gs_buffer *out) {
     struct gs_buffer document = {0};
     gs_schema_show(state, &document);
-    int error = document.failed;
-    if (error == 0) {
-        gs_json_value(out, NULL, gs_slice_make(document.bytes, document.length));
-    }
+    gs_json_value(out, NULL, gs_slice_make(document.bytes, document.length));
     gs_buffer_close(&document);
-    return error;
 }
 
 /* Adds the progress of the type's indexes or homes as the last member of the schema (gs_schema_adds). */
@@ -76,11 +72,8 @@ static int add_progress(struct gs_request *request, struct gs_response *response
     return error;
 }
 
-static int ask_progress(struct gs_request *request, enum gs_command_kind kind, struct gs_fault *fault) {
+static int ask_progress(struct gs_request *request, enum gs_command_kind kind) {
     struct gs_command *command = gs_step_command(request, kind);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     if (kind == GS_COMMAND_INDEXES) {
         command->request.indexes.type = request->target.segments[1];
     } else {
@@ -91,22 +84,19 @@ static int ask_progress(struct gs_request *request, enum gs_command_kind kind, s
 
 static int ask_homes(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)response;
-    return ask_progress(request, GS_COMMAND_HOME, fault);
+    (void)fault;
+    return ask_progress(request, GS_COMMAND_HOME);
 }
 
 /* Names that the schema has inherited, as its last member (gs_schema_adds). */
-static int add_names(struct gs_request *request, const struct gs_view *view, struct gs_buffer *out,
-                     struct gs_fault *fault) {
+static void add_names(struct gs_request *request, const struct gs_view *view, struct gs_buffer *out) {
     struct gs_schema_names names;
-    if (gs_schema_names_read(view, &request->arena, &names) != 0) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    gs_schema_names_read(view, &request->arena, &names);
     if (names.inherits && out->length > 0) {
         out->length--; /* reopens the object */
         gs_json_value(out, "storedAs", names.links);
         gs_json_end_object(out);
     }
-    return 0;
 }
 
 static int require_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -129,15 +119,19 @@ static int show_schema(struct gs_request *request, struct gs_response *response,
     struct gs_buffer state = {0};
     int error = parse(view->json, &state);
     struct gs_slice all = gs_slice_make(state.bytes, error == 0 ? state.length : 0);
-    error = error != 0 || write_schema(all, &response->body) != 0 ? gs_fault_set(fault, GS_ENOMEM) : 0;
-    error = error != 0 ? error : add_names(request, view, &response->body, fault);
+    if (error != 0) {
+        error = gs_fault_set(fault, error);
+    } else {
+        write_schema(all, &response->body);
+        add_names(request, view, &response->body);
+    }
     response->status = 200;
     gs_buffer_printf(&response->headers, "ETag: %.*s\r\n", (int)view->tag.length, (const char *)view->tag.bytes);
     if (error == 0 && gs_slice_is(gs_map_text(gs_rules_entry(all, "schema"), "writes"), "home")) {
         gs_step_push(request, ask_homes);
     }
     if (error == 0 && gs_items_of(gs_map_get(gs_map_get(all, "state"), "index")).left > 0) {
-        error = ask_progress(request, GS_COMMAND_INDEXES, fault);
+        error = ask_progress(request, GS_COMMAND_INDEXES);
     }
     gs_buffer_close(&state);
     return error;
@@ -150,11 +144,8 @@ int gs_handle_get_schema(struct gs_request *request, struct gs_response *respons
 
 static int write_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-static int ask_page(struct gs_request *request, struct gs_slice after, struct gs_fault *fault) {
+static int ask_page(struct gs_request *request, struct gs_slice after) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.list.type = gs_text_slice(GS_SCHEMA_TYPE);
     command->request.list.after = after;
     command->request.list.limit = PAGE;
@@ -173,19 +164,20 @@ static int write_page(struct gs_request *request, struct gs_response *response, 
         gs_json_object(out, NULL);
         gs_json_slice(out, "aggregateType", gs_view_id(page->views[i]));
         gs_json_name(out, "schema");
-        if (parse(page->views[i]->json, &item) != 0 || write_schema(gs_slice_make(item.bytes, item.length), out) != 0) {
+        if (parse(page->views[i]->json, &item) != 0) {
             error = gs_fault_set(fault, GS_ENOMEM);
+        } else {
+            write_schema(gs_slice_make(item.bytes, item.length), out);
         }
         gs_json_end_object(out);
         gs_buffer_close(&item);
     }
     if (error == 0 && page->next.length > 0) {
         cursor = gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
-        error = cursor.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_command_free(command);
     if (error == 0 && cursor.length > 0) {
-        return ask_page(request, cursor, fault);
+        return ask_page(request, cursor);
     }
     gs_json_end_array(out);
     gs_json_end_object(out);
@@ -194,9 +186,10 @@ static int write_page(struct gs_request *request, struct gs_response *response, 
 }
 
 int gs_handle_list_schemas(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");
-    return ask_page(request, (struct gs_slice){0}, fault);
+    return ask_page(request, (struct gs_slice){0});
 }
 
 struct against {
@@ -240,7 +233,6 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
         struct gs_slice links = command->result.contradictions.links;
         against->version = command->result.contradictions.version;
         against->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
-        error = against->links.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     if (error == 0) {
         struct gs_slice last = command->result.contradictions.last;
@@ -252,7 +244,6 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
         against->page = against->page < SCANNED_AT_ONCE ? against->page : SCANNED_AT_ONCE;
         gs_render_contradictions(&command->result.contradictions, &against->shown);
         against->after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
-        error = against->after.bytes == NULL ? gs_fault_set(fault, GS_ENOMEM) : 0;
     }
     gs_command_free(command);
     return error != 0 || against->complete || against->is_last ? error : gs_step_then(request, scan_page);
@@ -263,10 +254,8 @@ static int scan_page(struct gs_request *request, struct gs_response *response, s
     struct against *against = request->state;
     struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
     (void)response;
+    (void)fault;
     against->is_last = gs_mono_ms() >= against->end_mono_ms;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.contradictions.type = against->type;
     command->request.contradictions.after = against->after;
     command->request.contradictions.limit = against->page;
@@ -314,13 +303,13 @@ static int write_response(struct gs_request *request, struct gs_response *respon
         gs_json_end_array(out);
     }
     gs_json_end_object(out);
-    out->failed = out->failed != 0 ? out->failed : against->shown.failed;
     return 0;
 }
 
 static int decide(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct against *against = request->state;
     (void)response;
+    (void)fault;
     struct gs_buffer value = {0};
     struct gs_buffer index = {0};
     if (!against->deletes) { /* an object would become fields; an element of an array stays one value */
@@ -339,8 +328,7 @@ static int decide(struct gs_request *request, struct gs_response *response, stru
     decision.precondition = against->precondition;
     decision.precondition.has_version = true;
     decision.precondition.version = against->version;
-    int error =
-        value.failed != 0 || index.failed != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_await_decision(request, &decision);
+    int error = gs_await_decision(request, &decision);
     gs_buffer_close(&value);
     gs_buffer_close(&index);
     return error;
@@ -353,8 +341,7 @@ static bool is_stored(const struct gs_request *request, struct gs_buffer *state)
     if (request->view->exists && !against->deletes && parse(request->view->json, state) == 0) {
         gs_schema_show(gs_contents_of(state), &stored);
     }
-    const bool is_same =
-        stored.failed == 0 && stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
+    const bool is_same = stored.length > 0 && gs_value_same(gs_contents_of(&stored), against->document);
     gs_buffer_close(&stored);
     return is_same;
 }
@@ -404,12 +391,13 @@ static int review(struct gs_slice document, const char *region, struct gs_buffer
                   struct gs_problem *problem) {
     struct gs_arena arena = {0};
     struct gs_rules rules;
-    int error = gs_whole_normalize(document, &arena, &document);
-    error = error != 0 ? error : gs_rules_read(document, &arena, &rules, problem);
+    gs_whole_normalize(document, &arena, &document);
+    int error = gs_rules_read(document, &arena, &rules, problem);
     if (error == 0 && gs_slice_is(gs_map_text(document, "expiry"), "prompt")) {
-        error = gs_problem_set(problem, GS_EINVAL, "/expiry",
-                               "cannot be \"prompt\", because every expiry waits for the other regions: remove the "
-                               "member, and see docs/expiry.md for ids that must be reusable during an outage");
+        error =
+            gs_problem_set(problem, GS_EINVAL, "/expiry",
+                           "cannot be \"prompt\", because every expiry waits for the other regions: remove the "
+                           "member, and see docs/reference/expiry.md for ids that must be reusable during an outage");
     }
     error = error != 0 ? error : gs_access_review(&rules, region, warnings, problem);
     gs_arena_close(&arena);
@@ -423,9 +411,6 @@ int gs_schema_check_new(struct gs_slice document, struct gs_problem *problem) {
 int gs_handle_put_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = gs_step_state(request, sizeof *against, close_against);
     (void)response;
-    if (against == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     against->force = gs_query_is(request, "force", "true");
     against->end_mono_ms = gs_mono_ms() + SCAN_MS;
     int error = read_type(request, &against->type, fault);
@@ -433,8 +418,8 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
         error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &against->document, fault);
     }
     /* A schema is stored in one form, whether the client writes 30 or 30.0. */
-    if (error == 0 && gs_whole_normalize(against->document, &request->arena, &against->document) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
+    if (error == 0) {
+        gs_whole_normalize(against->document, &request->arena, &against->document);
     }
     error =
         error != 0 ? error : review(against->document, request->service->region, &against->warnings, &fault->problem);
@@ -447,9 +432,6 @@ int gs_handle_put_schema(struct gs_request *request, struct gs_response *respons
 
 int gs_handle_delete_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = gs_step_state(request, sizeof *against, close_against);
-    if (against == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     /* As if it were {}, and without a scan: the names of renamed fields end with the schema. */
     *against = (struct against){.type = request->target.segments[1],
                                 .document = gs_text_slice("\x80"),
@@ -479,7 +461,7 @@ static int compare_with_stored(struct gs_request *request, struct gs_response *r
     against->plan->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
     gs_buffer_close(&state);
     if (is_unchanged) {
-        return against->plan->links.bytes != NULL ? 0 : gs_fault_set(fault, GS_ENOMEM);
+        return 0;
     }
     gs_step_push(request, finish_plan);
     return scan(request, response, fault);
@@ -493,8 +475,8 @@ int gs_await_schema_plan(struct gs_request *request, struct gs_schema_plan *plan
         return gs_problem_set(&fault->problem, GS_EINVAL, "aggregateType", "is not a type that can have a schema");
     }
     struct against *against = gs_step_state(request, sizeof *against, close_against);
-    if (against == NULL || (!deletes && gs_whole_normalize(plan->document, &request->arena, &plan->document) != 0)) {
-        return gs_fault_set(fault, GS_ENOMEM);
+    if (!deletes) {
+        gs_whole_normalize(plan->document, &request->arena, &plan->document);
     }
     *against = (struct against){.type = plan->type,
                                 .document = deletes ? gs_text_slice("\x80") : plan->document,

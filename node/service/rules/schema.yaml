@@ -108,9 +108,10 @@ Schema:
       type: object
       description: >-
         The field definitions by path, at most 256. In a path, `*` matches any name. An exact name takes precedence over
-        `*`.
+        `*`. A declared map holds only a map: `null` removes it, and the node rejects any other value. A write replaces
+        a `null` or `[]` that is older than the schema, but you must unset any other old value first.
       additionalProperties: {$ref: "#/components/schemas/SchemaField"}
-    closed: {type: boolean, description: "If `true`, writes to fields that the schema does not define are rejected."}
+    closed: {type: boolean, description: "If `true`, writes to fields that the schema does not define are rejected, except for their removal."}
     lifetime:
       type: object
       additionalProperties: false
@@ -149,18 +150,23 @@ Schema:
         A Lua function that validates each write: `function check(before, after, event) … end`. To accept the write, the
         function returns nothing. To reject the write, it returns a string or a list of strings, each of which becomes a
         violation of the rule `check`. If the function raises an error, the write is rejected with 422 `rule_failed`.
+        For a `max` or `min` that does not beat the current value, the check may run again with the attempt in `ops`; a
+        rejection then discards only the attempts.
     onRemoteBreach:
       type: string
       enum: [flag, compensate]
       description: >-
         The action to take for an event that was valid in its own region but violates the schema in combination with
         concurrent writes in other regions. With `flag` (the default), the event remains in effect. With `compensate`,
-        the event is rolled back automatically. In both cases, `GET /violations` lists the event.
+        the event is rolled back automatically. In both cases, `GET /violations` lists the event. Later events are
+        validated without a compensated one.
     personal:
       type: boolean
       description: >-
-        With `true`, an erasure also removes the operations of this type's aggregates from the signed log. It applies to
-        the events that are written while the schema says so. Each change takes about 55 more bytes in the log.
+        By default, an erasure also removes the operations of this type's aggregates from the signed log, for which each
+        change takes about 55 more bytes. With `false`, the events that are written meanwhile keep their operations
+        until retention removes them. With `true`, the record of a violation keeps only the rule and the top-level
+        field, instead of also numbers and map keys that have the form of an id.
     access: {$ref: "#/components/schemas/Access"}
     public:
       type: object
@@ -214,30 +220,33 @@ SchemaField:
   required: [type]
   properties:
     type: {$ref: "#/components/schemas/FieldType"}
-    value: {type: string, enum: [string, integer, number, boolean], description: "The required value type of a `register`, `mvregister`, `max` or `min` field."}
-    required: {type: boolean, description: "If `true`, the write that creates the aggregate must set this field, and the field cannot be removed."}
+    value: {type: string, enum: [string, integer, number, boolean], description: "The required value type of a `register`, `mvregister`, `max` or `min` field. An `integer` field stores `3.0` as `3`."}
+    required: {type: boolean, description: "If `true`, the write that creates the aggregate must set this field, and the field cannot be removed. Below `*`, that applies to each entry, which can be removed as a whole."}
     immutable: {type: boolean, description: "If `true`, the field cannot be changed after it has been set."}
-    maxLength: {type: integer, minimum: 1, description: "The maximum number of characters in a register, or in each element of a set, list, log or mvregister. An element must be a string or null. A register may also hold a number, a boolean, or an array whose contents together fit the limit."}
+    maxLength: {type: integer, minimum: 1, description: "The maximum number of characters in a register, or in each element of a set, list, log or mvregister. An element must be a string or null. So must a register's value, unless the register also has `maxBytes`; the length of an array is then the sum of its strings and member names. A `set_rw` stores removed values too, so the limits also apply to `remove`."}
     maxBytes: {type: integer, minimum: 1, description: "The maximum size, as compact JSON, of a register, of each element of a set, list, log or mvregister, or of a map with all its nested fields."}
     maxSize: {type: integer, minimum: 1, description: "The maximum number of elements in a collection."}
-    keys: {type: string, enum: [integer], description: "Requires the keys of a map to be integers, such as `\"7\"`. Actions and typed clients then see them as integers."}
-    ties: {type: string, enum: [first], description: "Ranks equal scores of a leaderboard by who reached them first, instead of by name."}
+    keys: {type: string, enum: [integer], description: "Requires each new key of a map to be an integer in its shortest form, such as `\"7\"`. Actions and typed clients then see them as integers."}
+    ties: {type: string, enum: [first], description: "Ranks equal scores of a leaderboard by who reached them first, instead of by name. Scores that were written before you set it come first."}
     keep: {type: integer, minimum: 1, description: "The number of entries that a log retains. Each append drops the older ones."}
     min: {type: number}
-    max: {type: number}
+    max: {type: number, description: "The largest value. The node rejects a write that exceeds it, instead of capping the value."}
     initial:
       type: integer
       format: int64
       description: >-
         The initial value of a bounded counter. It is applied once, even if several regions create the aggregate
-        concurrently.
-    was: {type: string, description: "The previous name of this top-level field. The value is not copied, and clients can use any name that the field has had."}
+        concurrently. It defaults to `min`. The creating write may spend it, or set another value; of two such values,
+        the larger counts. A PUT that omits the counter keeps it. In an aggregate that is older than the setting, the
+        counter is absent until its first write, which starts from this value.
+    was: {type: string, description: "The previous name of this top-level field. The value is not copied, and clients can use any name that the field has had. The names survive later renames and the removal of `was`. If you delete the schema or declare only the original name, the newer names stop working until you declare them again. The history, `rights` and `conflicts` show the original name."}
     index:
       type: boolean
       description: >-
         If `true`, aggregates can be filtered and sorted by this field, as in `GET
         /state/{type}?where=/price:lte:100&order=-/price`. The path of the field must not contain `*`, and the field
-        must hold a single value or a collection of values. A type can have at most 16 indexes.
+        must hold a single value or a collection of values. A type can have at most 16 indexes. The node builds an index
+        in the background after its declaration, a restart or a rename.
     maxGain:
       type: object
       description: >-
@@ -278,7 +287,7 @@ SchemaSet:
     schema: {$ref: "#/components/schemas/Schema"}
     dryRun: {type: boolean}
     checked: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of existing aggregates that were validated against the schema."}
-    complete: {type: boolean, description: "False if the time limit was reached before all aggregates were validated."}
+    complete: {type: boolean, description: "False if the limit of ten seconds was reached before all aggregates were validated."}
     contradicting: {allOf: [{$ref: "#/components/schemas/Count"}], description: "The number of validated aggregates that violate the schema."}
     warnings:
       type: array
@@ -318,7 +327,8 @@ Access:
       maxProperties: 64
       description: >-
         Maps a JSON Pointer to the writes that players may make at or below that path. A name of `*` in the pointer
-        matches any name. The rules are evaluated against the state before the write.
+        matches any name. The rules are evaluated against the state before the write. If a rule for a map admits `"*"`,
+        every undeclared key of that map counts as a player's, so another player's `set` cannot remove it.
       additionalProperties: {$ref: "#/components/schemas/AccessWrite"}
     maxBytes:
       type: integer
@@ -335,9 +345,9 @@ AccessRules:
   type: array
   maxItems: 16
   description: >-
-    A player is admitted if any rule matches the `sub` claim of the token. `*` matches every player. `id` matches the id
-    of the aggregate. A JSON Pointer matches the text of a register, an element of a set or of an array in a register,
-    or a key of a map.
+    A player is admitted if any rule matches the player id or the `sub` claim of the token. `*` matches every player.
+    `id` matches the id of the aggregate. A JSON Pointer matches the text of a register, an element of a set or of an
+    array in a register, or a key of a map.
   items: {type: string}
 AccessWrite:
   type: object

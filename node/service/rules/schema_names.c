@@ -4,7 +4,7 @@
 
 #include <globalstate/json.h>
 
-int gs_schema_names_read(const struct gs_view *view, struct gs_arena *arena, struct gs_schema_names *ret_names) {
+void gs_schema_names_read(const struct gs_view *view, struct gs_arena *arena, struct gs_schema_names *ret_names) {
     struct gs_schema_names names = {0};
     struct gs_buffer state = {0};
     struct gs_rules rules;
@@ -16,12 +16,8 @@ int gs_schema_names_read(const struct gs_view *view, struct gs_arena *arena, str
         error != 0 ? error : gs_rules_read_stored(gs_slice_make(state.bytes, state.length), arena, &rules, &problem);
     if (error == 0) {
         names.inherits = rules.schema.inherits_names;
-        error = gs_schema_links(&rules.schema, arena, &names.links);
+        gs_schema_links(&rules.schema, arena, &names.links);
     }
     gs_buffer_close(&state);
-    if (error == GS_ENOMEM) {
-        return error;
-    }
     *ret_names = names;
-    return 0;
 }

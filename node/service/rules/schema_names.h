@@ -11,7 +11,7 @@ struct gs_schema_names {
 };
 
 /* Reads the renames from a borrowed view of the schema's aggregate into `arena`. A schema that is absent, or that this
- * version cannot read, has none. Returns 0 or GS_ENOMEM. */
-int gs_schema_names_read(const struct gs_view *view, struct gs_arena *arena, struct gs_schema_names *ret_names);
+ * version cannot read, has none. */
+void gs_schema_names_read(const struct gs_view *view, struct gs_arena *arena, struct gs_schema_names *ret_names);
 
 #endif

@@ -104,9 +104,7 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
     const struct page *page = request->state;
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    (void)fault;
     command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
     command->request.list.after = page->last;
     command->request.list.limit = SCANNED_AT_ONCE;
@@ -129,9 +127,6 @@ static struct gs_slice begin_after(struct gs_request *request) {
 
 int gs_handle_list_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page *page = gs_step_state(request, sizeof *page, NULL);
-    if (page == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *page = (struct page){.request = request, .out = &response->body, .limit = gs_query_uint(request, "limit")};
     page->last = begin_after(request);
     gs_json_object(page->out, NULL);

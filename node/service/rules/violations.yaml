@@ -35,7 +35,7 @@
       - {name: id, in: query, description: "The aggregate ID to filter by. Use it together with `type`.", schema: {$ref: "#/components/schemas/Name"}}
       - name: region
         in: query
-        description: The region to filter by. Returns only events that were written in that region, by any incarnation.
+        description: A region name. Returns only events that were written in that region, by any incarnation.
         schema: {$ref: "#/components/schemas/Region"}
       - {name: actor, in: query, description: "Returns only events that this subject wrote. An empty value does not filter.", schema: {type: string}}
       - {name: since, in: query, description: "Returns only events from this time on (RFC 3339).", x-form: time, schema: {type: string}}

@@ -32,9 +32,6 @@ int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *q
     int error = gs_entries_query_parse(arguments, &request->arena, &query->wanted, &fault->problem);
     error =
         error != 0 ? error : read_members(request, arguments[GS_ENTRIES_MEMBERS].text, &query->wanted, &fault->problem);
-    if (error == GS_ENOMEM) {
-        return gs_fault_set(fault, error);
-    }
     if (error == 0 && gs_path_parse(gs_query_text(request, "path"), &request->arena, &query->path) != 0) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "path", "must be a JSON Pointer, like /board");
     }
@@ -56,9 +53,6 @@ int gs_await_entries(struct gs_request *request, struct gs_slice type, struct gs
         struct gs_read_key key;
         struct gs_entries_query query;
     } *input = gs_arena_alloc(&request->arena, sizeof *input);
-    if (command == NULL || input == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = gs_entries_query_read(request, &input->query, fault);
     if (error != 0) {
         return error;

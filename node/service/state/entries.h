@@ -13,8 +13,7 @@ struct gs_entries_query {
     struct gs_entries_wanted wanted;
 };
 
-/* Parses the query parameters of an `…/entries` request. On failure, returns GS_EINVAL or GS_ENOMEM with `fault` filled
- * in. */
+/* Parses the query parameters of an `…/entries` request. On failure, returns GS_EINVAL with `fault` filled in. */
 int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *query, struct gs_fault *fault);
 
 /* Appends the requested entries of a collection field to the response's body, as

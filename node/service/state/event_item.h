@@ -22,7 +22,7 @@ struct gs_event_item {
 };
 
 /* Reads item->value into a write whose parts live in the command's arena, or borrow from the item. Any code of
- * gs_ops_parse, GS_EINVAL, GS_EDEPTH, GS_ETOOBIG, GS_EFORBIDDEN, GS_ENOMEM. */
+ * gs_ops_parse, GS_EINVAL, GS_EDEPTH, GS_ETOOBIG, GS_EFORBIDDEN. */
 int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *item, struct gs_command *command,
                         struct gs_write *ret_write, struct gs_fault *fault);
 

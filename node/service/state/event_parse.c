@@ -9,9 +9,9 @@
 #include <stdio.h>
 
 /* Names of an item's members, in the order of `enum member`. A change of several has the first five. */
-static const char *const member_names[] = {"aggregateType",   "aggregateId", "prefix",   "ops",
-                                           "expectedVersion", "eventType",   "changes",  "data",
-                                           "metadata",        "once",        "usedNames"};
+static const char *const member_names[] = {"aggregateType",   "aggregateId", "prefix",    "ops",
+                                           "expectedVersion", "eventType",   "changes",   "data",
+                                           "metadata",        "once",        "usedNames", "home"};
 
 enum member {
     TYPE,
@@ -25,6 +25,7 @@ enum member {
     METADATA,
     ONCE,
     USED_NAMES,
+    HOME,
     MEMBER_COUNT
 };
 
@@ -46,9 +47,6 @@ static char *copy_prefix(struct gs_arena *arena, const char *prefix, const char 
 static int parse_ops(const struct parsing *parsing, struct gs_slice array, const char *prefix,
                      struct gs_write_change *change) {
     change->prefix = copy_prefix(parsing->arena, prefix, "ops");
-    if (change->prefix == NULL) {
-        return gs_problem_set(parsing->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     if (array.bytes == NULL) {
         return 0; /* an event that says something happened, and changes nothing */
     }
@@ -91,8 +89,8 @@ static int parse_new_id(const struct parsing *parsing, const struct gs_slice mem
                               (int)change->aggregate_type.length, (const char *)change->aggregate_type.bytes,
                               (int)start.length, (const char *)start.bytes);
     }
-    int error = gs_new_ids_add(parsing->request, parsing->command, start, change);
-    return error != 0 ? gs_problem_set(problem, error, NULL, "%s", gs_error_message(error)) : 0;
+    gs_new_ids_add(parsing->request, parsing->command, start, change);
+    return 0;
 }
 
 static int parse_change(const struct parsing *parsing, const struct gs_slice members[CHANGE_MEMBER_COUNT],
@@ -150,9 +148,6 @@ static int parse_several(const struct parsing *parsing, struct gs_event_item *it
     }
     struct gs_write_change *changes = gs_arena_alloc(parsing->arena, count * sizeof *changes);
     struct gs_slice *ops = gs_arena_alloc(parsing->arena, count * sizeof *ops);
-    if (changes == NULL || ops == NULL) {
-        return gs_problem_set(parsing->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_slice members[CHANGE_MEMBER_COUNT];
         snprintf(prefix, sizeof prefix, "%s/changes/%u", item->prefix, (unsigned)i);
@@ -173,11 +168,7 @@ static int parse_several(const struct parsing *parsing, struct gs_event_item *it
 static int parse_one(const struct parsing *parsing, struct gs_event_item *item,
                      const struct gs_slice members[MEMBER_COUNT], struct gs_write *write) {
     struct gs_write_change *change = gs_arena_alloc(parsing->arena, sizeof *change);
-    struct gs_slice *ops = gs_arena_copy(parsing->arena, &members[OPS], sizeof members[OPS]);
-    if (change == NULL || ops == NULL) {
-        return gs_problem_set(parsing->problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
-    item->ops = ops;
+    item->ops = gs_arena_copy(parsing->arena, &members[OPS], sizeof members[OPS]);
     write->changes = change;
     write->change_count = 1;
     return parse_change(parsing, members, item->prefix, change);
@@ -215,6 +206,19 @@ static int parse_used_names(const struct parsing *parsing, const struct gs_event
     }
     change->used_names = value;
     return 0;
+}
+
+static int parse_home(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
+                      struct gs_write *write) {
+    struct gs_write_change *change = (struct gs_write_change *)write->changes; /* in the parser's arena */
+    if (value.bytes != NULL && item->several) {
+        char field[GS_FIELD_SIZE];
+        gs_field_join(field, item->prefix, gs_text_slice(member_names[HOME]));
+        return gs_problem_set(parsing->problem, GS_EINVAL, field, "cannot be combined with \"changes\"");
+    }
+    return value.bytes == NULL
+               ? 0
+               : gs_member_name(value, item->prefix, member_names[HOME], &change->home, parsing->problem);
 }
 
 static int parse_event_type(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
@@ -258,6 +262,7 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
     }
     error = error != 0 ? error : parse_name(parsing, item, members[ONCE], write);
     error = error != 0 ? error : parse_used_names(parsing, item, members[USED_NAMES], write);
+    error = error != 0 ? error : parse_home(parsing, item, members[HOME], write);
     item->data = members[DATA];
     item->metadata = members[METADATA];
     return error != 0 ? error
@@ -276,9 +281,6 @@ int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *
     }
     struct gs_slice subject = request->principal->subject;
     const void *actor = gs_arena_copy(arena, subject.bytes, subject.length);
-    if (actor == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     write.actor = gs_slice_make(actor, subject.length);
     *ret_write = write;
     return 0;

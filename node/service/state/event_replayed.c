@@ -21,9 +21,9 @@ static int complete(const struct gs_write *write, struct gs_event_cursor *cursor
     for (uint32_t i = 0; error == 0 && i < write->change_count && i < cursor->event->change_count; i++) {
         const struct gs_event_change *change = &cursor->event->changes[i];
         if (result->changes[i].stored_ops != NULL) {
-            error = gs_counted_compare(write->changes[i].op_count, &change->delta, result->arena, &result->changes[i]);
+            gs_counted_compare(write->changes[i].op_count, &change->delta, result->arena, &result->changes[i]);
         }
-        if (error == 0 && lacks_version(result, i)) {
+        if (lacks_version(result, i)) {
             error = gs_event_cursor_version(cursor, change, &result->changes[i].version, NULL);
         }
     }

@@ -118,6 +118,10 @@ NewEvent:
     ops: {$ref: "#/components/schemas/Ops"}
     once: {$ref: "#/components/schemas/ChangeName"}
     usedNames: {$ref: "#/components/schemas/UsedNames"}
+    home:
+      allOf: [{$ref: "#/components/schemas/Region"}]
+      description: >-
+        The region that becomes the aggregate's home if the event is written. The type must have `"writes":"home"`.
     data: {$ref: "#/components/schemas/Free"}
     metadata: {$ref: "#/components/schemas/Free"}
     expectedVersion: {$ref: "#/components/schemas/Count"}
@@ -148,7 +152,8 @@ NewIdPrefix:
   pattern: "^[A-Za-z0-9_.:-]{0,96}$"
   description: >-
     Creates an aggregate whose ID is this prefix, which may be empty, followed by 32 characters that the node chooses.
-    A change must have either `aggregateId` or `prefix`. The response has the ID, also for a retry.
+    A change must have either `aggregateId` or `prefix`. The response has the ID, also for a retry. Such an event cannot
+    have `once`, and its operations cannot refer to the new ID.
 NewEventBatch:
   type: object
   description: >-

@@ -30,16 +30,12 @@ struct posting {
     struct gs_write *writes;
 };
 
-static int posting_reserve(struct posting *posting, uint32_t count, struct gs_fault *fault) {
+static void posting_reserve(struct posting *posting, uint32_t count) {
     struct gs_arena *arena = &posting->command->arena;
     posting->items = gs_arena_alloc(arena, count * sizeof *posting->items);
     posting->writes = gs_arena_alloc(arena, count * sizeof *posting->writes);
-    if (posting->items == NULL || posting->writes == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     posting->count = count;
     posting->command->request.write.writes = posting->writes;
-    return 0;
 }
 
 /* The items, not yet looked into. */
@@ -60,7 +56,7 @@ static int split_batch(struct posting *posting, struct gs_slice body, struct gs_
                                "must have 1 to %d items", BATCH_MAX);
     }
     if (error == 0) {
-        error = posting_reserve(posting, count, fault);
+        posting_reserve(posting, count);
     }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         posting->items[i] = (struct gs_event_item){.value = gs_skip_value(&reader)};
@@ -79,11 +75,9 @@ static int split(struct posting *posting, struct gs_fault *fault) {
     if (gs_map_get(body, "events").bytes != NULL) {
         return split_batch(posting, body, fault);
     }
-    error = posting_reserve(posting, 1, fault);
-    if (error == 0) {
-        posting->items[0] = (struct gs_event_item){.value = body};
-    }
-    return error;
+    posting_reserve(posting, 1);
+    posting->items[0] = (struct gs_event_item){.value = body};
+    return 0;
 }
 
 static int parse_item(struct posting *posting, uint32_t index, struct gs_fault *fault) {
@@ -102,14 +96,12 @@ static int parse_item(struct posting *posting, uint32_t index, struct gs_fault *
 }
 
 /* Keeps the fault of one item of a batch for its place in the answer. */
-static int refuse_item(struct posting *posting, uint32_t index, const struct gs_fault *fault) {
-    struct gs_fault *copy = gs_arena_copy(&posting->command->arena, fault, sizeof *fault);
-    posting->items[index].fault = copy;
-    return copy == NULL ? GS_ENOMEM : 0;
+static void refuse_item(struct posting *posting, uint32_t index, const struct gs_fault *fault) {
+    posting->items[index].fault = gs_arena_copy(&posting->command->arena, fault, sizeof *fault);
 }
 
 static bool stands_alone(const struct posting *posting, int error) {
-    return posting->batch && !posting->command->request.write.atomic && error != GS_ENOMEM && error != GS_EREQUEST;
+    return posting->batch && !posting->command->request.write.atomic && error != GS_EREQUEST;
 }
 
 static int parse_items(struct posting *posting, struct gs_fault *fault) {
@@ -117,8 +109,8 @@ static int parse_items(struct posting *posting, struct gs_fault *fault) {
         struct gs_fault item_fault = {0};
         int error = parse_item(posting, i, &item_fault);
         if (error != 0 && stands_alone(posting, error)) {
-            error = refuse_item(posting, i, &item_fault);
-            gs_fault_set(&item_fault, GS_ENOMEM);
+            refuse_item(posting, i, &item_fault);
+            error = 0;
         }
         if (error != 0) {
             *fault = item_fault;
@@ -168,9 +160,7 @@ static int collect_faults(struct posting *posting, struct gs_fault *fault) {
             *fault = item_fault;
             return error;
         }
-        if (refuse_item(posting, i, &item_fault) != 0) {
-            return gs_fault_set(fault, GS_ENOMEM);
-        }
+        refuse_item(posting, i, &item_fault);
     }
     return 0;
 }
@@ -251,9 +241,6 @@ int gs_handle_post_events(struct gs_request *request, struct gs_response *respon
     struct posting *posting = gs_step_state(request, sizeof *posting, NULL);
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     (void)response;
-    if (posting == NULL || command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *posting = (struct posting){.request = request, .command = command};
     int error = split(posting, fault);
     error = error != 0 ? error : parse_items(posting, fault);

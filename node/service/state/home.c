@@ -36,9 +36,6 @@ static int take_newest_view(struct gs_request *request, struct gs_response *resp
 int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struct gs_slice id, gs_step_fn next) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
     struct gs_read_key *key = gs_arena_alloc(&request->arena, sizeof *key);
-    if (command == NULL || key == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     int error = gs_request_wait_ms(request, "Wait", &command->wait_ms, &request->fault);
     if (error != 0) {
         return error;
@@ -56,10 +53,8 @@ int gs_await_newest_view(struct gs_request *request, struct gs_slice type, struc
 /* Returns a command that looks up the aggregate's home. */
 static struct gs_command *ask_home(struct gs_request *request, struct gs_slice type, struct gs_slice id) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_HOME);
-    if (command != NULL) {
-        command->request.home.type = type;
-        command->request.home.id = id;
-    }
+    command->request.home.type = type;
+    command->request.home.id = id;
     return command;
 }
 
@@ -75,9 +70,6 @@ int gs_await_newest(struct gs_request *request, struct gs_slice type, struct gs_
     gs_step_push(request, next);
     struct gs_read_key *key = gs_step_state(request, sizeof *key, NULL);
     struct gs_command *command = ask_home(request, type, (struct gs_slice){0});
-    if (key == NULL || command == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     *key = (struct gs_read_key){.aggregate_type = type, .aggregate_id = id};
     return gs_await_command(request, command, wait_if_type_has_homes);
 }
@@ -150,9 +142,7 @@ static int write_move(struct gs_request *request, struct gs_response *response, 
     struct move *move = request->state;
     struct gs_command *command = gs_step_command(request, GS_COMMAND_WRITE);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    (void)fault;
     snprintf(move->record, sizeof move->record, "%s%.*s", GS_HOME_PREFIX, (int)move->type.length,
              (const char *)move->type.bytes);
     move->change = (struct gs_write_change){.aggregate_type = gs_text_slice(move->record), .aggregate_id = move->id};
@@ -211,9 +201,6 @@ static int admit_move(struct gs_request *request, struct gs_response *response, 
 int gs_handle_move_state_home(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct move *move = gs_step_state(request, sizeof *move, NULL);
     (void)response;
-    if (move == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = gs_request_aggregate(request, &move->type, &move->id, fault);
     error = error != 0 ? error : read_region(request, &request->arena, &move->region, fault);
     if (error != 0) {
@@ -221,9 +208,6 @@ int gs_handle_move_state_home(struct gs_request *request, struct gs_response *re
     }
     gs_request_audit_remark(request, move->region);
     struct gs_command *command = ask_home(request, move->type, (struct gs_slice){0});
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.home.move_to = move->region;
     return gs_await_command(request, command, admit_move);
 }
@@ -251,8 +235,8 @@ void gs_request_name_homes(struct gs_request *request, const struct gs_command *
         struct gs_buffer list = {0};
         gs_buffer_append(&list, request->homes.bytes, request->homes.length);
         gs_buffer_printf(&list, "%s%s", list.length > 0 ? ", " : "", region);
-        const void *kept = list.failed == 0 ? gs_arena_copy(&request->arena, list.bytes, list.length) : NULL;
-        request->homes = kept != NULL ? gs_slice_make(kept, list.length) : request->homes;
+        const void *kept = gs_arena_copy(&request->arena, list.bytes, list.length);
+        request->homes = gs_slice_make(kept, list.length);
         gs_buffer_close(&list);
     }
 }

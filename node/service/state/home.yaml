@@ -75,5 +75,5 @@ Home:
       type: array
       items: {$ref: "#/components/schemas/Region"}
       description: >-
-        The regions that have not confirmed yet. Until all have confirmed, every region continues to accept writes
-        independently.
+        The regions that have not confirmed yet. Until all have confirmed, a region that has the schema accepts no write
+        to the type.

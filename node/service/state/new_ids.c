@@ -5,24 +5,20 @@
 #include <sodium.h>
 #include <string.h>
 
-int gs_new_ids_add(const struct gs_request *request, struct gs_command *command, struct gs_slice prefix,
-                   struct gs_write_change *change) {
+void gs_new_ids_add(const struct gs_request *request, struct gs_command *command, struct gs_slice prefix,
+                    struct gs_write_change *change) {
     if (command->request.write.new_id == NULL) {
         struct gs_new_id new_id = {.shard = request->service->shard};
         randombytes_buf(new_id.random, sizeof new_id.random);
         command->request.write.new_id = gs_arena_copy(&command->arena, &new_id, sizeof new_id);
     }
     char *id = gs_arena_alloc(&command->arena, prefix.length + GS_NEW_ID_DIGITS);
-    if (command->request.write.new_id == NULL || id == NULL) {
-        return GS_ENOMEM;
-    }
     if (prefix.length > 0) {
         memcpy(id, prefix.bytes, prefix.length);
     }
     memset(id + prefix.length, '0', GS_NEW_ID_DIGITS);
     change->aggregate_id = gs_slice_make(id, prefix.length + GS_NEW_ID_DIGITS);
     change->has_new_id = true;
-    return 0;
 }
 
 void gs_new_ids_report(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault) {
@@ -40,7 +36,7 @@ void gs_new_ids_report(struct gs_request *request, const struct gs_command *comm
         }
     }
     gs_json_end_array(&json);
-    const void *copy = json.failed == 0 ? gs_arena_copy(&request->arena, json.bytes, json.length) : NULL;
-    fault->created = gs_slice_make(copy, copy != NULL ? json.length : 0);
+    const void *copy = gs_arena_copy(&request->arena, json.bytes, json.length);
+    fault->created = gs_slice_make(copy, json.length);
     gs_buffer_close(&json);
 }

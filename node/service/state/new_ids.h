@@ -7,12 +7,11 @@
 enum { GS_NEW_ID_PREFIX_MAX = GS_ID_BYTES_MAX - GS_NEW_ID_DIGITS };
 
 /* Makes `change` create an aggregate whose id the node chooses. The id is a copy of `prefix`, followed by placeholder
- * digits that are replaced when the command runs. Returns 0 or GS_ENOMEM. */
-int gs_new_ids_add(const struct gs_request *request, struct gs_command *command, struct gs_slice prefix,
-                   struct gs_write_change *change);
+ * digits that are replaced when the command runs. */
+void gs_new_ids_add(const struct gs_request *request, struct gs_command *command, struct gs_slice prefix,
+                    struct gs_write_change *change);
 
-/* Sets `fault->created` to a JSON array of the aggregates whose ids the node chose for this command. It stays empty
- * when out of memory. */
+/* Sets `fault->created` to a JSON array of the aggregates whose ids the node chose for this command. */
 void gs_new_ids_report(struct gs_request *request, const struct gs_command *command, struct gs_fault *fault);
 
 #endif

@@ -39,14 +39,11 @@ static void write_keys(const char *header, const char *separator, struct gs_slic
 
 /* For a fifth of a response's maximum age, caches serve it while they fetch a new one, so that no client waits.
  * must-revalidate forbids this in browsers. CDNs that obey that directive use CDN-Cache-Control instead. */
-static int write_headers(struct gs_request *request, struct gs_slice key, uint32_t seconds, const char *etag,
-                         struct gs_response *response) {
+static void write_headers(struct gs_request *request, struct gs_slice key, uint32_t seconds, const char *etag,
+                          struct gs_response *response) {
     uint32_t stale = seconds > 1 ? (seconds + 4) / 5 : 0;
     uint32_t fresh = seconds - stale;
     char *text = gs_arena_alloc(&request->arena, CACHE_CONTROL_SIZE);
-    if (text == NULL) {
-        return GS_ENOMEM;
-    }
     snprintf(text, CACHE_CONTROL_SIZE, "public, s-maxage=%u, stale-while-revalidate=%u, max-age=0, must-revalidate",
              (unsigned)fresh, (unsigned)stale);
     response->shared = text;
@@ -57,7 +54,6 @@ static int write_headers(struct gs_request *request, struct gs_slice key, uint32
                      (unsigned)fresh, (unsigned)stale);
     write_keys("Surrogate-Key", " ", type, key, &response->headers);
     write_keys("Cache-Tag", ",", type, key, &response->headers);
-    return 0;
 }
 
 struct public_read {
@@ -105,8 +101,8 @@ static int respond(struct gs_request *request, struct gs_response *response, str
     }
     write_etag(&response->body, etag);
     response->status = gs_request_if_none_match(request, etag) ? 304 : 200;
-    int error = write_headers(request, view->key, cap_seconds(view, read->seconds), etag, response);
-    return error != 0 ? gs_fault_set(fault, error) : 0;
+    write_headers(request, view->key, cap_seconds(view, read->seconds), etag, response);
+    return 0;
 }
 
 static int respond_with_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -119,9 +115,6 @@ static int respond_with_state(struct gs_request *request, struct gs_response *re
 
 static int begin(struct gs_request *request, struct gs_fault *fault) {
     struct public_read *read = gs_step_state(request, sizeof *read, NULL);
-    if (read == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     read->seconds =
         gs_public_types_seconds(gs_gateway_public_types(request->service->gateway), request->target.segments[1]);
     bool may_exist = read->seconds > 0 && gs_id_valid(request->target.segments[2]);

@@ -10,7 +10,8 @@
     description: >-
       Returns an aggregate without authentication, if the schema of its type has `public`. The response is the same for
       all clients, so a CDN or another shared cache can serve it. The cache lifetime, which is the sum of `s-maxage` and
-      `stale-while-revalidate`, does not exceed the schema's `maxAgeSeconds`.
+      `stale-while-revalidate`, does not exceed the schema's `maxAgeSeconds`. Browsers always revalidate the response,
+      whose `ETag` is equal in all regions. It has no replication metadata and no writer's identity.
     parameters:
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
       - {$ref: "#/components/parameters/Fields"}

@@ -92,12 +92,11 @@ static bool is_named(const struct gs_past_state *state, struct gs_slice type, st
 }
 
 /* The client has seen none of the fields that an announced expiry hides. */
-static int empty_if_hidden(struct gs_past_state *state, struct gs_fault *fault) {
+static void empty_if_hidden(struct gs_past_state *state) {
     if (gs_aggregate_exists(state->aggregate) && !gs_aggregate_is_visible(state->aggregate)) {
         gs_aggregate_free(state->aggregate);
         state->aggregate = gs_aggregate_new(NULL);
     }
-    return state->aggregate != NULL ? 0 : gs_fault_set(fault, GS_ENOMEM);
 }
 
 struct base_lookup {
@@ -125,7 +124,10 @@ static int rebuild_tag(struct gs_request *request, struct gs_response *response,
     if (error == 0 && !is_named(lookup->state, lookup->type, lookup->id, lookup->base->etag)) {
         error = gs_problem_set(&fault->problem, GS_EINVAL, "Base-Version", "is not an ETag of this aggregate");
     }
-    return error != 0 ? error : empty_if_hidden(lookup->state, fault);
+    if (error == 0) {
+        empty_if_hidden(lookup->state);
+    }
+    return error;
 }
 
 static int rebuild_version(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -133,7 +135,10 @@ static int rebuild_version(struct gs_request *request, struct gs_response *respo
     const struct gs_past_point point = {.kind = GS_POINT_VERSION, .version = lookup->base->version};
     (void)response;
     const int error = rebuild(request, lookup->type, lookup->id, &point, lookup->state, fault);
-    return error != 0 ? error : empty_if_hidden(lookup->state, fault);
+    if (error == 0) {
+        empty_if_hidden(lookup->state);
+    }
+    return error;
 }
 
 static int read_tag_from_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -157,13 +162,10 @@ int gs_await_state_base(struct gs_request *request, struct gs_slice type, struct
     }
     if (!base->is_tag && base->version == 0) { /* the empty state, whatever is retained of the past */
         *ret_state = (struct gs_past_state){.aggregate = gs_aggregate_new(NULL)};
-        return ret_state->aggregate == NULL ? gs_fault_set(&request->fault, GS_ENOMEM) : gs_step_then(request, next);
+        return gs_step_then(request, next);
     }
     gs_step_push(request, next);
     struct base_lookup *lookup = gs_step_state(request, sizeof *lookup, NULL);
-    if (lookup == NULL) {
-        return gs_fault_set(&request->fault, GS_ENOMEM);
-    }
     *lookup = (struct base_lookup){.type = type, .id = id, .base = base, .state = ret_state};
     return base->is_tag ? gs_await_causal_text(request, "Base-Version", base->token, &lookup->token, read_tag_from_log)
                         : gs_await_look(request, rebuild_version);

@@ -11,7 +11,9 @@
       Returns the current state of the aggregate, or a past state if the request has `at` or `atVersion`.
 
       With `Accept: text/event-stream`, the response is a stream of server-sent events. The first event has the current
-      state, and each later event has the state after a change. The `id` of each event is a cursor for `GET /events`.
+      state, and each later event has the state after a change. The `id` of each event is a cursor for `GET /events`. To
+      resume, send it as `Last-Event-ID`. The state is `null` after a deletion, and `fields` limits the stream to
+      changes of those fields. In a browser, use `fetch`, because `EventSource` cannot send a token.
     parameters:
       - {$ref: "#/components/parameters/IfMatchRead"}
       - {$ref: "#/components/parameters/IfNoneMatchRead"}
@@ -115,7 +117,7 @@
           example: {ops: [{op: increment, path: /gold, by: 100}, {op: add, path: /titles, value: champion}], eventType: loot.found}
     responses:
       "200":
-        description: The state of the aggregate after the write.
+        description: The state of the aggregate after the write. The response to a score or an append omits a large state.
         headers: {ETag: {$ref: "#/components/headers/PresentETag"}, Already-Applied: {$ref: "#/components/headers/AlreadyApplied"}, Idempotency-Replayed: {$ref: "#/components/headers/Replayed"}, Home: {$ref: "#/components/headers/Home"}}
         content: {application/json: {schema: {$ref: "#/components/schemas/PatchedState"}}}
       "204":

@@ -1,5 +1,6 @@
 /* The aggregates of one type: in the order of their ids, or those that an index finds (node/core/index). */
 #include "node/service/handlers.h"
+#include "node/service/history/moment.h"
 #include "node/service/request/query.h"
 #include "node/service/state/writing.h"
 
@@ -15,42 +16,34 @@ enum {
     INDEX_POLL_MS = 20
 };
 
-static bool copy(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
+static void copy(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
     *ret_copy = gs_slice_make(gs_arena_copy(arena, slice.bytes, slice.length), slice.length);
-    return ret_copy->bytes != NULL;
 }
 
-static bool copy_where(const struct gs_target *target, struct gs_command *command) {
+static void copy_where(const struct gs_target *target, struct gs_command *command) {
     struct gs_slice *where = gs_arena_alloc(&command->arena, GS_PARAMETERS_MAX * sizeof *where);
-    bool complete = where != NULL;
-    for (uint32_t i = 0; complete && i < target->parameter_count; i++) {
+    for (uint32_t i = 0; i < target->parameter_count; i++) {
         if (gs_slice_is(target->parameters[i].name, "where")) {
-            complete = copy(&command->arena, target->parameters[i].value, &where[command->request.list.where_count++]);
+            copy(&command->arena, target->parameters[i].value, &where[command->request.list.where_count++]);
         }
     }
     command->request.list.where = where;
-    return complete;
 }
 
-/* Builds the request's command. Returns NULL when out of memory. */
+/* Builds the request's command. */
 static struct gs_command *make_command(const struct gs_request *request, struct gs_slice type) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    if (command == NULL) {
-        return NULL;
-    }
     command->request.list.limit = (uint32_t)gs_query_uint(request, "limit");
     command->request.list.fields = request->fields;
     command->request.list.count_only = gs_query_is(request, "count", "true");
+    command->request.list.ids_only = gs_query_is(request, "ids", "true");
     command->request.list.with_names = gs_query_is(request, "usedNames", "true");
-    if (copy(&command->arena, type, &command->request.list.type) &&
-        copy(&command->arena, gs_query_text(request, "cursor"), &command->request.list.after) &&
-        copy(&command->arena, gs_query_text(request, "prefix"), &command->request.list.prefix) &&
-        copy(&command->arena, gs_query_text(request, "order"), &command->request.list.order) &&
-        copy_where(&request->target, command)) {
-        return command;
-    }
-    gs_command_free(command);
-    return NULL;
+    copy(&command->arena, type, &command->request.list.type);
+    copy(&command->arena, gs_query_text(request, "cursor"), &command->request.list.after);
+    copy(&command->arena, gs_query_text(request, "prefix"), &command->request.list.prefix);
+    copy(&command->arena, gs_query_text(request, "order"), &command->request.list.order);
+    copy_where(&request->target, command);
+    return command;
 }
 
 struct listing {
@@ -120,27 +113,30 @@ static int respond(struct gs_request *request, struct gs_response *response, str
 static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = request->state;
     (void)response;
+    (void)fault;
     gs_command_free(listing->command);
     listing->command = make_command(request, listing->type);
-    return listing->command == NULL ? gs_fault_set(fault, GS_ENOMEM)
-                                    : gs_await_command(request, listing->command, respond);
+    return gs_await_command(request, listing->command, respond);
 }
 
 int gs_handle_list_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = gs_step_state(request, sizeof *listing, close_listing);
-    if (listing == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     listing->end_ms = gs_mono_ms() + INDEX_WAIT_MS;
     int error = gs_request_aggregate(request, &listing->type, NULL, fault);
+    if (error == 0 && gs_query_text(request, "moment").bytes != NULL) {
+        return gs_moment_list_states(request, listing->type, fault);
+    }
+    if (error == 0 && gs_query_is(request, "ids", "true") &&
+        gs_query_text(request, "where").length + gs_query_text(request, "order").length > 0) {
+        return gs_problem_set(&fault->problem, GS_EINVAL, "ids", "cannot be combined with where or order");
+    }
     return error != 0 ? error : ask(request, response, fault);
 }
 
-static void write_types(const struct gs_principal *principal, const struct gs_command *command, struct gs_buffer *out) {
-    gs_json_object(out, NULL);
+void gs_types_write(const struct gs_principal *principal, const struct gs_list_result *list, struct gs_buffer *out) {
     gs_json_array(out, "types");
-    for (uint32_t i = 0; i < command->result.list.type_count; i++) {
-        const struct gs_type_count *each = &command->result.list.types[i];
+    for (uint32_t i = 0; i < list->type_count; i++) {
+        const struct gs_type_count *each = &list->types[i];
         if (gs_principal_covers_type(principal, each->type)) {
             gs_json_object(out, NULL);
             gs_json_slice(out, "aggregateType", each->type);
@@ -150,25 +146,27 @@ static void write_types(const struct gs_principal *principal, const struct gs_co
         }
     }
     gs_json_end_array(out);
-    if (command->result.list.has_more_types) {
+    if (list->has_more_types) {
         gs_json_bool(out, "truncated", true);
     }
-    gs_json_end_object(out);
 }
 
 static int respond_with_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)fault;
     response->status = 200;
-    write_types(request->principal, gs_step_result(request), &response->body);
+    gs_json_object(&response->body, NULL);
+    gs_types_write(request->principal, &gs_step_result(request)->result.list, &response->body);
+    gs_json_end_object(&response->body);
     return 0;
 }
 
 int gs_handle_list_types(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+    (void)fault;
+    if (gs_query_is(request, "moment", "now")) {
+        return gs_moment_list_types(request);
+    }
     struct gs_command *command = gs_step_command(request, GS_COMMAND_LIST);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     command->request.list.types_only = true;
     return gs_await_success(request, command, respond_with_types);
 }

@@ -8,6 +8,13 @@
     description: >-
       Returns at most 1,000 aggregate types, each with its number of aggregates. A type is listed only if the token
       covers all of its aggregates.
+    parameters:
+      - name: moment
+        in: query
+        description: >-
+          Returns the current position of this region's log as `moment`, for `GET /state/{type}`. The list then includes
+          every type that has aggregates at that moment, and may include types without any.
+        schema: {type: string, enum: [now]}
     responses:
       "200":
         description: The aggregate types. Durable types are listed before volatile types.
@@ -22,7 +29,10 @@
     summary: List or query aggregates
     description: >-
       Aggregates are ordered by ID unless the request has `order`. `where` and `order` can use only fields that have
-      `"index":true` in the schema. Other fields are rejected with 422 `not_indexed`.
+      `"index":true` in the schema. Other fields are rejected with 422 `not_indexed`. A query waits up to one second for
+      an index that is being built, and then fails with `index_not_ready`. At worst, its cost is proportional to the
+      matches of its most selective filter. At most 64 queries over more than 10,000 aggregates run at once; further
+      ones get `overloaded`.
     parameters:
       - name: where
         in: query
@@ -30,7 +40,8 @@
           A filter that consists of a field, an operator and a value, such as `/price:lte:100`. If the parameter is
           repeated, all filters must match. The operators `eq`, `lt`, `lte`, `gt` and `gte` compare values of the same
           JSON type. The operator `has` matches an element of a set, list or array. A value in double quotes is always a
-          string, even if it looks like a number.
+          string, even if it looks like a number. To find the strings that begin with "ad", combine `gte:ad` and
+          `lt:ae`.
         schema: {type: array, items: {type: string}}
         example: ["/price:lte:100"]
       - name: order
@@ -49,10 +60,25 @@
         in: query
         description: If `true`, the response has only the number of matching aggregates.
         schema: {type: string, enum: ["true", "false"]}
+      - name: ids
+        in: query
+        description: >-
+          If `true`, the response has `ids`, and `items` is empty, so the node loads no state. It cannot be combined with
+          `where` or `order`.
+        schema: {type: string, enum: ["true", "false"]}
       - name: usedNames
         in: query
         description: If `true`, the response also lists the `once` names that each aggregate has used.
         schema: {type: string, enum: ["true", "false"]}
+      - name: moment
+        in: query
+        description: >-
+          A value from `GET /state?moment=now` in the same region. All pages then have the states of that moment, except
+          in a volatile type. Aggregates that have changed since are out of order and lack `home`, and those that were
+          erased or have expired since may be missing. A page can be empty without being the last one. Only `limit` and
+          `cursor` can be added. The request fails with `gone` if retention has removed later events of the type, or if
+          the region has begun a new incarnation.
+        schema: {type: string}
       - {$ref: "#/components/parameters/Limit"}
       - name: cursor
         in: query
@@ -67,7 +93,7 @@
           application/json:
             schema: {$ref: "#/components/schemas/StateList"}
             x-counted: {type: object, additionalProperties: false, required: [count], properties: {count: {type: integer, minimum: 0}}}
-    x-problems: [not_indexed, index_not_ready, too_large]
+    x-problems: [not_indexed, index_not_ready, too_large, gone]
   post:
     operationId: createState
     tags: [state]
@@ -128,6 +154,7 @@ TypeList:
   additionalProperties: false
   required: [types]
   properties:
+    moment: {type: string, description: "Present with `moment=now`."}
     truncated: {type: boolean, description: "Present and true if there are more than 1,000 types."}
     types:
       type: array

@@ -3,10 +3,12 @@
  *
  * Event types are "state.put", "state.patch" (unless the client names one) and "state.delete". */
 #include "node/base/local_memory.h"
+#include "node/model/if_small.h"
 #include "node/service/access/account.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/player.h"
 #include "node/service/handlers.h"
+#include "node/service/request/json_walk.h"
 #include "node/service/request/members.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -33,10 +35,9 @@ struct making {
     const struct gs_fault *conflict; /* the rejection of the first attempt; in the request's arena */
 };
 
-static int copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
+static void copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
     const void *copy = gs_arena_copy(arena, slice.bytes, slice.length);
     *ret_copy = gs_slice_make(copy, slice.length);
-    return copy == NULL ? GS_ENOMEM : 0;
 }
 
 /* Address and actor. `fault` is filled in on failure. */
@@ -52,21 +53,19 @@ static int make_write(struct gs_request *request, struct gs_command *command, st
     struct gs_arena *arena = &command->arena;
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
-    if (write == NULL || change == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *change = (struct gs_write_change){.prefix = "/ops"};
     *write = (struct gs_write){.change_count = 1, .changes = change};
     write->limits = request->budget.account != NULL ? gs_account_limits(request->budget.account) : NULL;
-    if (copy_slice(arena, type, &change->aggregate_type) != 0 || copy_slice(arena, id, &change->aggregate_id) != 0 ||
-        copy_slice(arena, request->principal->subject, &write->actor) != 0) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
+    copy_slice(arena, type, &change->aggregate_type);
+    copy_slice(arena, id, &change->aggregate_id);
+    copy_slice(arena, request->principal->subject, &write->actor);
     command->request.write.writes = write;
     command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};
-    error = has_id ? 0 : gs_new_ids_add(request, command, gs_query_text(request, "prefix"), change);
-    return error != 0 ? gs_fault_set(fault, error) : 0;
+    if (!has_id) {
+        gs_new_ids_add(request, command, gs_query_text(request, "prefix"), change);
+    }
+    return 0;
 }
 
 /* The same key with another method, address or body is another request. */
@@ -84,11 +83,8 @@ static int make_idempotency(struct gs_request *request, const struct making *mak
     gs_write_str(&value, change->aggregate_type.bytes, change->aggregate_type.length);
     gs_write_str(&value, change->aggregate_id.bytes, change->aggregate_id.length);
     gs_buffer_append(&value, body.bytes, body.length);
-    int error = value.failed != 0 ? gs_fault_set(fault, value.failed) : 0;
-    if (error == 0) {
-        error = gs_request_idempotency(request, 0, gs_slice_make(value.bytes, value.length),
+    int error = gs_request_idempotency(request, 0, gs_slice_make(value.bytes, value.length),
                                        &making->write->idempotency, fault);
-    }
     gs_buffer_close(&value);
     return error;
 }
@@ -162,24 +158,62 @@ static int make_delete(struct gs_request *request, struct making *making, struct
     return error != 0 ? error : make_idempotency(request, making, (struct gs_slice){0}, fault);
 }
 
-/* Whether the client has asked for less (RFC 7240): Prefer: return=minimal. */
-static bool prefers_minimal(const struct gs_request *request) {
+/* Whether the request has `Prefer: return=NAME` (RFC 7240). */
+static bool prefers(const struct gs_request *request, const char *name) {
     return gs_request_find_header(request, "Prefer") != NULL &&
-           gs_slice_is_nocase(gs_request_preference(request, "return"), "minimal");
+           gs_slice_is_nocase(gs_request_preference(request, "return"), name);
 }
 
-/* The body for a named change: the state document, or only the aggregate's name if it does not exist, and the member
- * alreadyApplied. */
-static void write_named(const struct making *making, struct gs_response *response) {
+/* Whether the change has a score or an append, and otherwise only conditions. */
+static bool only_scores_or_appends(const struct gs_write_change *change) {
+    bool has_any = false;
+    for (uint32_t i = 0; i < change->op_count; i++) {
+        const char *name = gs_op_name((int)change->ops[i].kind);
+        if (strcmp(name, "score") == 0 || strcmp(name, "append") == 0) {
+            has_any = true;
+        } else if (change->ops[i].kind != GS_OP_REQUIRE) {
+            return false;
+        }
+    }
+    return has_any;
+}
+
+/* Copies a state document without the members that grow with the state, and leaves it open. */
+static void write_without_state(struct gs_slice document, struct gs_buffer *out) {
+    gs_json_object(out, NULL);
+    for (struct gs_json_walk walk = gs_json_walk_into(document); gs_json_walk_next(&walk);) {
+        if (gs_slice_is(walk.name, "\"state\"")) {
+            gs_json_bool(out, "stateOmitted", true);
+        } else if (!gs_slice_is(walk.name, "\"conflicts\"") && !gs_slice_is(walk.name, "\"rights\"")) {
+            gs_json_key(out, gs_json_string(walk.name));
+            gs_json_raw(out, NULL, gs_json_walk_value(&walk));
+        }
+    }
+}
+
+/* Whether the response omits the state of `view` because of its size. */
+static bool omits_state(const struct making *making, const struct gs_view *view) {
+    const struct gs_write_request *write = &making->command->request.write;
+    return !write->want_tags && gs_fields_are_if_small(&write->fields) &&
+           (view->is_part || view->json.length > GS_VIEW_LARGE);
+}
+
+/* Writes a body that differs from the state document: it omits the state, has only the name of an aggregate that does
+ * not exist, or adds the member alreadyApplied of a named change. */
+static void write_body(const struct making *making, struct gs_response *response) {
     struct gs_buffer *out = &response->body;
-    if (response->view != NULL) {
-        gs_buffer_append(out, response->view->json.bytes, response->view->json.length - 1); /* still open */
-    } else {
+    if (response->view == NULL) {
         gs_json_object(out, NULL);
         gs_json_slice(out, "aggregateType", making->change->aggregate_type);
         gs_json_slice(out, "aggregateId", making->change->aggregate_id);
+    } else if (omits_state(making, response->view)) {
+        write_without_state(response->view->json, out);
+    } else {
+        gs_buffer_append(out, response->view->json.bytes, response->view->json.length - 1); /* still open */
     }
-    gs_json_bool(out, "alreadyApplied", making->command->result.write.items[0].already_applied);
+    if (making->change->once.length > 0) {
+        gs_json_bool(out, "alreadyApplied", making->command->result.write.items[0].already_applied);
+    }
     gs_json_end_object(out);
     response->status = 200;
 }
@@ -192,7 +226,7 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
     if (!request->view->exists) { /* it has no representation and no ETag, here as in a GET */
         response->status = 204;
         if (has_named_body) {
-            write_named(making, response);
+            write_body(making, response);
         }
         return 0;
     }
@@ -202,13 +236,13 @@ static int answer_view(struct gs_request *request, struct gs_response *response,
         response->status = 204; /* with the ETag of the current state */
         gs_response_header(response, "Preference-Applied", "return=minimal");
     }
-    if (has_named_body) {
-        write_named(making, response);
+    if (has_named_body || omits_state(making, response->view)) {
+        write_body(making, response);
     }
     return 0;
 }
 
-/* Reports the chosen ID in the audit log, and returns the path for the header Location. NULL without memory. */
+/* Reports the chosen ID in the audit log, and returns the path for the header Location. */
 static const char *name_new_aggregate(struct gs_request *request, const struct gs_write_change *change) {
     const struct gs_slice type = change->aggregate_type;
     const struct gs_slice id = change->aggregate_id;
@@ -248,9 +282,6 @@ static int answer_write(struct gs_request *request, struct gs_response *response
     }
     if (request->method == GS_METHOD_POST) {
         const char *location = name_new_aggregate(request, change);
-        if (location == NULL) {
-            return gs_fault_set(fault, GS_ENOMEM);
-        }
         gs_response_header(response, "Location", location);
     }
     if (change->once.length > 0) {
@@ -264,7 +295,8 @@ static int answer_write(struct gs_request *request, struct gs_response *response
     }
     if (result->changes[0].view == NULL) { /* a replay has no view, so the response shows the current state */
         gs_step_catch(request, answer_unreadable);
-        return gs_await_view(request, change->aggregate_type, change->aggregate_id, &request->fields, answer_view);
+        return gs_await_view(request, change->aggregate_type, change->aggregate_id,
+                             &making->command->request.write.fields, answer_view);
     }
     if (!may_see(request, making->command)) {
         response->status = 204;
@@ -324,9 +356,6 @@ static int merge_if_outdated(struct gs_request *request, struct gs_response *res
     }
     making->conflict = gs_arena_copy(&request->arena, fault, sizeof *fault);
     *fault = (struct gs_fault){0};
-    if (making->conflict == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     gs_step_catch(request, write_beside);
     return gs_await_state_base(request, change->aggregate_type, change->aggregate_id, base, &making->base_state, NULL);
 }
@@ -350,9 +379,12 @@ static int submit_write(struct gs_request *request, struct gs_response *response
         return error;
     }
     if (making->change->kind != GS_WRITE_DELETE) {
-        command->request.write.want_tags = prefers_minimal(request);
+        command->request.write.want_tags = prefers(request, "minimal");
         command->request.write.want_views = !command->request.write.want_tags;
-        command->request.write.fields = request->fields;
+        const bool may_omit = command->request.write.want_tags || /* for the read after a replay */
+                              (request->fields.count == 0 && only_scores_or_appends(making->change) &&
+                               !prefers(request, "representation"));
+        command->request.write.fields = may_omit ? gs_fields_if_small : request->fields;
     }
     gs_step_push(request, answer_write);
     if (making->base.present) {
@@ -371,12 +403,8 @@ static void close_making(void *state) {
 static int handle_write(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct making *making = gs_step_state(request, sizeof *making, close_making);
     (void)response;
-    if (making == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     making->command = gs_command_new(GS_COMMAND_WRITE);
-    int error =
-        making->command == NULL ? gs_fault_set(fault, GS_ENOMEM) : make_write(request, making->command, making, fault);
+    int error = make_write(request, making->command, making, fault);
     if (error != 0) {
         return error;
     }

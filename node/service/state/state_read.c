@@ -1,7 +1,7 @@
 /* Several aggregates at one cut: what is answered is the node's state at one point between two events.
  *
  * {"aggregates":[{"type","id"},…]} → {"items":[state or null,…]}, in the order asked for. */
-#include "node/runtime/gateway/gateway_load.h"
+#include "node/runtime/gateway/gateway_overload.h"
 #include "node/service/access/player.h"
 #include "node/service/access/retry.h"
 #include "node/service/context.h"
@@ -64,9 +64,6 @@ static int read_keys(struct gs_request *request, struct gs_command *command, str
         return error;
     }
     struct gs_read_key *keys = gs_arena_alloc(&command->arena, (count + 1) * sizeof *keys);
-    if (keys == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     for (uint32_t i = 0; i < count && error == 0; i++) {
         error = read_key(request, gs_skip_value(&reader), i, &keys[i], fault);
     }
@@ -113,9 +110,6 @@ static int answer(struct gs_request *request, struct gs_response *response, stru
 int gs_handle_read_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_command *command = gs_step_command(request, GS_COMMAND_READ);
     (void)response;
-    if (command == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     int error = read_keys(request, command, fault);
     if (error != 0) {
         return error;

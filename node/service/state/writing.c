@@ -15,6 +15,7 @@
 
 #include <globalstate/json.h>
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -191,9 +192,6 @@ int gs_await_precondition(struct gs_request *request, struct gs_slice type, stru
     }
     gs_step_push(request, next);
     struct tag_choice *choice = gs_step_state(request, sizeof *choice, NULL);
-    if (choice == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     *choice = (struct tag_choice){.type = type, .id = id, .list = match, .precondition = ret_precondition};
     gs_step_catch(request, read_current_tag);
     return gs_await_newest(request, type, id, NULL);
@@ -214,6 +212,31 @@ bool gs_request_if_match(const struct gs_request *request, const char *etag) {
         }
     }
     return !any;
+}
+
+uint64_t gs_preview_hash(struct gs_buffer *fact) {
+    uint64_t hash[2];
+    crypto_generichash((uint8_t *)hash, sizeof hash, fact->bytes, fact->length, nullptr, 0);
+    gs_buffer_close(fact);
+    return hash[0];
+}
+
+#define TAG_FORMAT "\"%032" PRIx64 "\""
+
+void gs_preview_tag(struct gs_request *request, uint64_t digest) {
+    gs_buffer_printf(&request->response.headers, "Preview-Tag: " TAG_FORMAT "\r\n", digest);
+}
+
+bool gs_preview_is_confirmed(const struct gs_request *request) {
+    return gs_request_find_header(request, "If-Match") != nullptr;
+}
+
+int gs_preview_check(const struct gs_request *request, uint64_t digest, struct gs_fault *fault) {
+    char tag[GS_ETAG_SIZE];
+    (void)snprintf(tag, sizeof tag, TAG_FORMAT, digest);
+    return gs_request_if_match(request, tag)
+               ? 0
+               : gs_problem_set(&fault->problem, GS_EPRECONDITION, "If-Match", "the preview is outdated");
 }
 
 bool gs_request_if_none_match(const struct gs_request *request, const char *etag) {
@@ -310,7 +333,7 @@ int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char
         gs_write_str(&map, "metadata", 8);
         gs_buffer_append(&map, metadata.bytes, metadata.length);
     }
-    error = map.failed != 0 ? map.failed : map.length > GS_DETACHED_BYTES_MAX ? GS_ETOOBIG : 0;
+    error = map.length > GS_DETACHED_BYTES_MAX ? GS_ETOOBIG : 0;
     if (error == 0) { /* what is stored must be one value that every reader takes: also not too deep */
         struct gs_reader reader;
         gs_reader_init(&reader, map.bytes, map.length);
@@ -320,7 +343,6 @@ int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char
     if (error == 0) {
         const void *copy = gs_arena_copy(arena, map.bytes, map.length);
         *ret_detached = gs_slice_make(copy, map.length);
-        error = copy == NULL ? GS_ENOMEM : 0;
     }
     gs_buffer_close(&map);
     return error == 0 ? 0 : detached_problem(error, data, prefix, problem);
@@ -439,13 +461,13 @@ int gs_write_result_fault(struct gs_request *request, const struct gs_write_resu
     if (result->guard != NULL) {
         const struct gs_slice reason = gs_op_reason(result->guard);
         const void *copy = gs_arena_copy(&request->arena, reason.bytes, reason.length);
-        fault->reason = gs_slice_make(copy, copy != NULL ? reason.length : 0);
+        fault->reason = gs_slice_make(copy, reason.length);
     }
     if (result->others != NULL) {
         fault->others = *result->others;
     }
     if (result->violations.count > 0) { /* the command ends before the answer is written */
-        (void)gs_violations_copy(&result->violations, &request->arena, &fault->violations);
+        gs_violations_copy(&result->violations, &request->arena, &fault->violations);
     }
     return result->error;
 }

@@ -24,6 +24,15 @@ bool gs_request_if_none_match(const struct gs_request *request, const char *etag
 /* The name in an entity tag of a state, as the core compares it; of any other tag, one that no state has. */
 void gs_etag_name(struct gs_slice tag, char ret_etag[GS_ETAG_SIZE]);
 
+/* A preview and its write compute a digest from the same facts, as a sum of these hashes, and omit what an unrelated
+ * write changes (docs/guides/api.md, "Confirm a preview"). Closes the buffer. */
+uint64_t gs_preview_hash(struct gs_buffer *fact);
+/* Adds the response header Preview-Tag. */
+void gs_preview_tag(struct gs_request *request, uint64_t digest);
+bool gs_preview_is_confirmed(const struct gs_request *request);
+/* Returns 0, or GS_EPRECONDITION with a problem if the request has If-Match, and that names only other previews. */
+int gs_preview_check(const struct gs_request *request, uint64_t digest, struct gs_fault *fault);
+
 /* The member "eventType": a name that does not begin with "gs.", which is the log's own. GS_EINVAL. */
 int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slice *ret_type,
                        struct gs_problem *problem);
@@ -34,7 +43,7 @@ int gs_change_name_read(struct gs_slice value, const char *prefix, struct gs_sli
                         struct gs_problem *problem);
 
 /* The detached map of an event: data and metadata, each a canonical map (GS_EINVAL if not) or missing. `ret_detached`
- * (in `arena`) is empty if both are. GS_EDEPTH, GS_ETOOBIG (with `prefix` in the field), GS_ENOMEM. */
+ * (in `arena`) is empty if both are. GS_EDEPTH, GS_ETOOBIG (with `prefix` in the field). */
 int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char *prefix, struct gs_arena *arena,
                       struct gs_slice *ret_detached, struct gs_problem *problem);
 

@@ -57,12 +57,13 @@ static int reinstate(struct gs_queue *queue, struct gs_choice *choice) {
     }
     struct gs_work_item item = {.origin = cursor->record->head.origin, .seq = cursor->event->seq};
     error = gs_queue_describe(queue, &item);
-    error = error != 0 ? error : gs_work_add(&queue->work, &item);
     if (error != 0) {
         gs_work_item_close(&item);
         return error;
     }
-    return gs_choice_offer_added(choice, &queue->work, item.position, item.event);
+    gs_work_add(&queue->work, &item);
+    gs_choice_offer_added(choice, &queue->work, item.position, item.event);
+    return 0;
 }
 
 int gs_queue_screen(struct gs_queue *queue, struct gs_choice *choice, bool *ret_is_dropped) {

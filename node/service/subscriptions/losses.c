@@ -70,7 +70,11 @@ int gs_losses_collect_all(struct gs_queue *queue) {
     int error = gs_losses_collect(queue);
     while (error == 0 && queue->reach.position <= queue->floor && queue->work.count < GS_WORK_ITEMS_MAX) {
         error = gs_queue_next(queue);
-        error = error == 0 ? gs_queue_meet(queue) : error == GS_EBUSY ? 0 : error;
+        if (error == 0) {
+            gs_queue_meet(queue);
+        } else if (error == GS_EBUSY) {
+            error = 0;
+        }
     }
     return error == GS_ENOTFOUND ? 0 : error;
 }

@@ -11,7 +11,7 @@
 
 /* Drops the subscription's parked and waiting events that the log no longer has, and adds them to reach.gap. Leased
  * events stay. Also updates `parked_since_ms` and `floor` of the queue, which must have a read transaction. Returns 0,
- * GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+ * GS_EIO or GS_ECORRUPT. */
 int gs_losses_collect(struct gs_queue *queue);
 /* Also reads past `floor`, so that one decision covers the gaps between retained events. Those events become waiting.
  */

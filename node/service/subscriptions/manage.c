@@ -84,7 +84,10 @@ static int move(struct gs_queue_call *call, struct gs_queue *queue, struct gs_sl
         return gs_problem_set(call->problem, GS_EINVAL, "/from", "is from another history of a forked region");
     }
     gs_work_clear(&queue->work);
-    return error != 0 ? error : gs_queue_regions_restart(queue);
+    if (error == 0) {
+        gs_queue_regions_restart(queue);
+    }
+    return error;
 }
 
 /* `before` and `wanted` are those of gs_queue_regions_change. */
@@ -132,8 +135,7 @@ static bool are_equal(const struct gs_queue_settings *a, const struct gs_queue_s
     gs_queue_settings_write(a, &both);
     const size_t length = both.length;
     gs_queue_settings_write(b, &both);
-    const bool is_equal =
-        both.failed == 0 && both.length == 2 * length && memcmp(both.bytes, both.bytes + length, length) == 0;
+    const bool is_equal = both.length == 2 * length && memcmp(both.bytes, both.bytes + length, length) == 0;
     gs_buffer_close(&both);
     return is_equal;
 }
@@ -141,9 +143,8 @@ static bool are_equal(const struct gs_queue_settings *a, const struct gs_queue_s
 static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice document, bool is_new) {
     struct gs_queue_settings settings = {0};
     const void *copy = gs_arena_copy(&queue->arena, document.bytes, document.length);
-    int error = copy == NULL ? GS_ENOMEM
-                             : gs_queue_settings_read(gs_slice_make(copy, document.length), false, &queue->arena,
-                                                      &settings, call->problem);
+    int error =
+        gs_queue_settings_read(gs_slice_make(copy, document.length), false, &queue->arena, &settings, call->problem);
     if (error != 0) {
         return error;
     }
@@ -254,10 +255,12 @@ int gs_queues_remove(struct gs_queue_call *call, bool forget) {
 
 int gs_queues_list(struct gs_queue_call *call) {
     struct gs_buffer names = {0};
-    struct gs_queue_counts count = {0};
-    int error = gs_queues_names(call->queues, &names, &count);
-    const char *name = (const char *)names.bytes;
+    struct gs_queue_counts count = {.others = call->who->limited ? NULL : call->out};
     gs_json_object(call->out, NULL);
+    gs_json_array(call->out, "otherRegions");
+    int error = gs_queues_names(call->queues, &names, &count);
+    gs_json_end_array(call->out);
+    const char *name = (const char *)names.bytes;
     gs_json_array(call->out, "items");
     for (uint32_t i = 0; i < count.all && error == 0; i++, name += strlen(name) + 1) {
         call->name = gs_slice_make(name, strlen(name));
@@ -318,8 +321,8 @@ int gs_queues_show_parked(struct gs_queue_call *call) {
 static int retry(struct gs_queue *queue, const struct gs_event_name *name) {
     struct gs_work_item item = {.origin = name->origin, .seq = name->seq};
     int error = gs_queue_describe(queue, &item);
-    if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
-        gs_work_item_close(&item);
+    if (error == 0) {
+        gs_work_add(&queue->work, &item);
     }
     queue->reach.gap += error == GS_ENOTFOUND ? 1 : 0;
     return error == GS_ENOTFOUND ? 0 : error;

@@ -130,7 +130,7 @@ static bool describe_hold(const struct gs_queue *queue, uint64_t now_ms, struct 
     *trouble = (struct gs_trouble){.code = "retention_held", .since_ms = oldest_ms + queue->shown.retention_ms};
     DETAIL(trouble, "retention waits for unacknowledged or parked events of the subscription %s", queue->name);
     REMEDY(trouble, "run its worker and retry its parked events, or delete the subscription; see "
-                    "docs/runbook.md, \"A subscription falls behind\"");
+                    "docs/operations/runbook.md, \"A subscription falls behind\"");
     return true;
 }
 

@@ -24,16 +24,13 @@ struct gs_paused_origin gs_paused_get(const struct gs_paused *paused, const gs_o
     return at < paused->count ? paused->origins[at] : (struct gs_paused_origin){.origin = *origin};
 }
 
-int gs_paused_set(struct gs_paused *paused, const struct gs_paused_origin *entry) {
+void gs_paused_set(struct gs_paused *paused, const struct gs_paused_origin *entry) {
     uint32_t at = find(paused, &entry->origin);
     if (at == paused->count) {
-        if (gs_array_grow(NULL, &paused->origins, paused->count, &paused->capacity, 8, sizeof *entry) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &paused->origins, paused->count, &paused->capacity, 8, sizeof *entry);
         paused->count++;
     }
     paused->origins[at] = *entry;
-    return 0;
 }
 
 void gs_paused_write(const struct gs_paused *paused, struct gs_buffer *out) {
@@ -56,7 +53,11 @@ int gs_paused_read(struct gs_slice value, struct gs_paused *paused) {
         entry.origin = gs_statement_read_origin(&reader);
         entry.seq = gs_read_uint(&reader);
         entry.stopped_ms = gs_read_uint(&reader);
-        error = reader.error != 0 ? GS_ECORRUPT : gs_paused_set(paused, &entry);
+        if (reader.error != 0) {
+            error = GS_ECORRUPT;
+        } else {
+            gs_paused_set(paused, &entry);
+        }
     }
     return error == 0 && reader.error != 0 ? GS_ECORRUPT : error;
 }

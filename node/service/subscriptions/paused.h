@@ -27,13 +27,13 @@ void gs_paused_close(struct gs_paused *paused);
 /* Returns the position at which the delivery of the origin's events would resume. For an origin without an entry, that
  * is before its first event. */
 struct gs_paused_origin gs_paused_get(const struct gs_paused *paused, const gs_origin *origin);
-/* Adds or replaces the origin's entry. Returns 0 or GS_ENOMEM. */
-int gs_paused_set(struct gs_paused *paused, const struct gs_paused_origin *entry);
+/* Adds or replaces the origin's entry. */
+void gs_paused_set(struct gs_paused *paused, const struct gs_paused_origin *entry);
 
 /* Appends the list to `out` in its stored format, which gs_paused_read parses. */
 void gs_paused_write(const struct gs_paused *paused, struct gs_buffer *out);
-/* Parses a list that gs_paused_write has written, and adds its entries to `paused`. `value` may be empty. Returns 0,
- * GS_ECORRUPT or GS_ENOMEM. */
+/* Parses a list that gs_paused_write has written, and adds its entries to `paused`. `value` may be empty. Returns 0 or
+ * GS_ECORRUPT. */
 int gs_paused_read(struct gs_slice value, struct gs_paused *paused);
 
 #endif

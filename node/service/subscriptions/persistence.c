@@ -48,7 +48,9 @@ static int place_items(struct gs_queue *queue, struct gs_work *read) {
             error = 0;
             continue;
         }
-        error = error == 0 ? gs_work_add(&queue->work, &item) : error;
+        if (error == 0) {
+            gs_work_add(&queue->work, &item);
+        }
     }
     return error;
 }
@@ -56,9 +58,8 @@ static int place_items(struct gs_queue *queue, struct gs_work *read) {
 static int read_settings(struct gs_queue *queue, const struct gs_queue_member *stored) {
     struct gs_problem problem = {0};
     const void *copy = gs_arena_copy(&queue->arena, stored->settings.bytes, stored->settings.length);
-    int error = copy == NULL ? GS_ENOMEM
-                             : gs_queue_settings_read(gs_slice_make(copy, stored->settings.length), true, &queue->arena,
-                                                      &queue->settings, &problem);
+    int error = gs_queue_settings_read(gs_slice_make(copy, stored->settings.length), true, &queue->arena,
+                                       &queue->settings, &problem);
     return error != 0 ? error : gs_paused_read(stored->paused, &queue->paused);
 }
 
@@ -168,84 +169,70 @@ void gs_queue_unload(struct gs_queue *queue) {
     queue->quiet.was = false;
 }
 
-static int add_op(struct gs_queue *queue, struct gs_command *command, struct gs_op *op, const char *member,
-                  const struct gs_buffer *value) {
+static void add_op(struct gs_queue *queue, struct gs_command *command, struct gs_op *op, const char *member,
+                   const struct gs_buffer *value) {
     struct gs_slice *path = gs_arena_alloc(&command->arena, 2 * sizeof *path);
     const void *copy = gs_arena_copy(&command->arena, value->bytes, value->length);
-    if (path == NULL || copy == NULL || value->failed != 0) {
-        return GS_ENOMEM;
-    }
     path[0] = slice_of(queue->region);
     path[1] = slice_of(member);
     *op = (struct gs_op){
         .kind = GS_OP_SET, .path = {.depth = 2, .names = path}, .value = gs_slice_make(copy, value->length)};
-    return 0;
 }
 
 /* The members that have changed. */
-static int make_ops(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
-                    uint32_t *count) {
+static void make_ops(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
+                     uint32_t *count) {
     struct gs_buffer cursor = {0};
     struct gs_buffer values[WRITE_OPS] = {{0}};
     gs_reach_write(&queue->reach, &queue->log, &cursor);
     const struct gs_place_statement statement = {
         .cursor = gs_slice_make(cursor.bytes, cursor.length), .gone = queue->reach.gone, .written_ms = gs_wall_ms()};
     gs_statement_write_place(&statement, &queue->work, &values[0]);
-    int error = cursor.failed != 0 ? GS_ENOMEM : add_op(queue, command, &ops[(*count)++], "place", &values[0]);
-    if (error == 0 && (part == GS_QUEUE_ALL || queue->work.parked_changed)) {
+    add_op(queue, command, &ops[(*count)++], "place", &values[0]);
+    if (part == GS_QUEUE_ALL || queue->work.parked_changed) {
         gs_statement_write_parked(&queue->work, &values[1]);
-        error = add_op(queue, command, &ops[(*count)++], "parked", &values[1]);
+        add_op(queue, command, &ops[(*count)++], "parked", &values[1]);
     }
-    if (error == 0 && part == GS_QUEUE_ALL) {
+    if (part == GS_QUEUE_ALL) {
         gs_write_array(&values[2], 1); /* an object would become fields; an element of an array stays one value */
         gs_queue_settings_write(&queue->settings, &values[2]);
-        error = add_op(queue, command, &ops[(*count)++], "settings", &values[2]);
-    }
-    if (error == 0 && part == GS_QUEUE_ALL) {
+        add_op(queue, command, &ops[(*count)++], "settings", &values[2]);
         gs_paused_write(&queue->paused, &values[3]);
-        error = add_op(queue, command, &ops[(*count)++], "paused", &values[3]);
+        add_op(queue, command, &ops[(*count)++], "paused", &values[3]);
     }
     for (uint32_t i = 0; i < WRITE_OPS; i++) {
         gs_buffer_close(&values[i]);
     }
     gs_buffer_close(&cursor);
-    return error;
 }
 
-static int make_removal(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
-                        uint32_t *count) {
+static void make_removal(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
+                         uint32_t *count) {
     struct gs_slice *path = gs_arena_alloc(&command->arena, sizeof *path);
-    if (path == NULL) {
-        return GS_ENOMEM;
-    }
     *path = slice_of(queue->region);
     ops[(*count)++] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = path}};
     if (part != GS_QUEUE_FORGOTTEN) {
-        return 0;
+        return;
     }
     struct gs_buffer value = {0};
     gs_write_bool(&value, true);
-    int error = add_op(queue, command, &ops[(*count)++], GS_QUEUE_MEMBER_FORGET, &value);
+    add_op(queue, command, &ops[(*count)++], GS_QUEUE_MEMBER_FORGET, &value);
     gs_buffer_close(&value);
-    return error;
 }
 
 static bool is_removal(enum gs_queue_part part) {
     return part == GS_QUEUE_NOTHING || part == GS_QUEUE_FORGOTTEN;
 }
 
-static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor,
-                      struct gs_command *command) {
+static void make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor,
+                       struct gs_command *command) {
     struct gs_op *ops = gs_arena_alloc(&command->arena, WRITE_OPS * sizeof *ops);
     struct gs_write_change *change = gs_arena_alloc(&command->arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(&command->arena, sizeof *write);
     uint32_t count = 0;
-    if (ops == NULL || change == NULL || write == NULL) {
-        return GS_ENOMEM;
-    }
     const bool is_progress = part == GS_QUEUE_PLACE;
     part = is_progress && !queue->ours ? GS_QUEUE_ALL : part;
-    int error = (is_removal(part) ? make_removal : make_ops)(queue, part, command, ops, &count);
+    (is_removal(part) ? make_removal : make_ops)(queue, part, command, ops, &count);
     *change = (struct gs_write_change){.aggregate_type = slice_of(GS_SUBSCRIPTION_TYPE),
                                        .aggregate_id = slice_of(queue->name),
                                        .kind = GS_WRITE_OPS,
@@ -260,21 +247,18 @@ static int make_write(struct gs_queue *queue, enum gs_queue_part part, struct gs
                                .changes = change};
     command->request.write.writes = write;
     command->request.write.count = 1;
-    return error;
 }
 
 int gs_queue_store(struct gs_queue *queue, enum gs_queue_part part, struct gs_slice actor, struct gs_problem *problem) {
     GS_ASSERT(queue->reach.gap == 0 || is_removal(part));
     struct gs_command *command = gs_command_new(GS_COMMAND_WRITE);
     gs_queue_end_read(queue); /* frees a scarce reader during the commit */
-    int error = command == NULL ? GS_ENOMEM : make_write(queue, part, actor, command);
-    if (error == 0) {
-        gs_gateway_call(queue->gateway, command);
-        error = command->error;
-        *problem = error != 0 ? command->problem : *problem;
-        if (error == 0 && (error = command->result.write.items[0].error) != 0) {
-            *problem = command->result.write.items[0].problem;
-        }
+    make_write(queue, part, actor, command);
+    gs_gateway_call(queue->gateway, command);
+    int error = command->error;
+    *problem = error != 0 ? command->problem : *problem;
+    if (error == 0 && (error = command->result.write.items[0].error) != 0) {
+        *problem = command->result.write.items[0].problem;
     }
     gs_command_free(command);
     if (error != 0 || is_removal(part)) {

@@ -19,9 +19,6 @@ _Static_assert((int)GS_QUEUE_SECRET_SIZE == crypto_shorthash_KEYBYTES, "a secret
 struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_shelf *shelf,
                               struct gs_slice name) {
     struct gs_queue *queue = calloc(1, sizeof *queue);
-    if (queue == NULL) {
-        return NULL;
-    }
     pthread_mutex_init(&queue->lock, NULL);
     memcpy(queue->name, name.bytes, name.length < GS_ID_BYTES_MAX ? name.length : GS_ID_BYTES_MAX);
     queue->gateway = gateway;
@@ -40,9 +37,6 @@ void gs_queue_free(struct gs_queue *queue) {
 
 static int copy_names(struct gs_queue *queue) {
     struct gs_command *names = gs_command_new(GS_COMMAND_ORIGINS);
-    if (names == NULL) {
-        return GS_ENOMEM;
-    }
     names->request.origins.stored_in = queue->settings.stored_in > 0 ? queue->settings.stored_in : 1; /* if unloaded */
     gs_gateway_call(queue->gateway, names);
     int error = names->error;
@@ -106,13 +100,12 @@ void gs_queue_end_read(struct gs_queue *queue) {
     queue->names = NULL;
 }
 
-static int open_cursor(struct gs_queue *queue) {
+static void open_cursor(struct gs_queue *queue) {
     queue->cache = queue->cache != NULL ? queue->cache : gs_shelf_take(queue->shelf);
     queue->cursor.past = &queue->past;
     queue->cursor.publishes = true;
-    queue->cursor.cache = queue->cache != NULL ? &queue->cache->records : NULL;
+    queue->cursor.cache = &queue->cache->records;
     queue->past.records = queue->cursor.cache;
-    return queue->cache != NULL ? 0 : GS_ENOMEM;
 }
 
 static int note_damage(const struct gs_queue *queue, int error) {
@@ -123,13 +116,13 @@ static int note_damage(const struct gs_queue *queue, int error) {
 }
 
 int gs_queue_seek(struct gs_queue *queue, uint64_t position, uint32_t number) {
-    const int error = open_cursor(queue);
-    return error != 0 ? error : note_damage(queue, gs_event_cursor_seek(&queue->cursor, position, number));
+    open_cursor(queue);
+    return note_damage(queue, gs_event_cursor_seek(&queue->cursor, position, number));
 }
 
 int gs_queue_find(struct gs_queue *queue, const gs_origin *origin, uint64_t seq) {
-    const int error = open_cursor(queue);
-    return error != 0 ? error : note_damage(queue, gs_event_cursor_find(&queue->cursor, origin, seq));
+    open_cursor(queue);
+    return note_damage(queue, gs_event_cursor_find(&queue->cursor, origin, seq));
 }
 
 int gs_queue_write_event(const struct gs_queue *queue, const struct gs_principal *who, struct gs_buffer *out) {
@@ -167,9 +160,9 @@ static int pass(void *context, const struct gs_event_cursor *cursor) {
         queue->is_stale = true;
     }
     const bool is_new = !gs_reach_has(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
-    const int error = gs_reach_pass(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
+    gs_reach_pass(&queue->reach, &cursor->record->head.origin, cursor->event->seq);
     const bool was_examined = is_new && gs_event_type_has(cursor->event->event_type, GS_EVENTS_SILENT);
-    return error == 0 && was_examined && gs_mono_ms() > queue->scan_end_ms ? GS_EBUSY : error;
+    return was_examined && gs_mono_ms() > queue->scan_end_ms ? GS_EBUSY : 0;
 }
 
 static int read_on(struct gs_queue *queue) {
@@ -225,12 +218,9 @@ static uint64_t hash_aggregate(const struct gs_queue *queue, const struct gs_eve
 }
 
 /* Describes the event at the cursor. */
-static int describe(const struct gs_queue *queue, struct gs_work_item *item) {
+static void describe(const struct gs_queue *queue, struct gs_work_item *item) {
     const struct gs_event *event = queue->cursor.event;
     item->keys = malloc(event->change_count * sizeof *item->keys + 1);
-    if (item->keys == NULL) {
-        return GS_ENOMEM;
-    }
     for (uint32_t i = 0; i < event->change_count; i++) {
         item->keys[i] = hash_aggregate(queue, &event->changes[i]);
     }
@@ -241,27 +231,24 @@ static int describe(const struct gs_queue *queue, struct gs_work_item *item) {
     item->event = queue->cursor.number;
     item->written_ms = gs_hlc_ms(event->clock);
     item->announces_expiry = gs_event_announces_expiry(event);
-    return 0;
 }
 
-int gs_queue_meet(struct gs_queue *queue) {
+void gs_queue_meet(struct gs_queue *queue) {
     struct gs_reach *reach = &queue->reach;
     struct gs_work_item item = {0};
-    int error = describe(queue, &item);
-    error = error == 0 ? gs_reach_pass(reach, &item.origin, item.seq) : error;
-    error = error == 0 ? gs_work_add(&queue->work, &item) : error;
-    if (error != 0) {
-        free(item.keys);
-        return error;
-    }
+    describe(queue, &item);
+    gs_reach_pass(reach, &item.origin, item.seq);
+    gs_work_add(&queue->work, &item);
     queue->ahead.events -= reach->position < queue->ahead.position && queue->ahead.events > 0 ? 1 : 0;
     reach->event++;
-    return 0;
 }
 
 int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item) {
     int error = gs_queue_find(queue, &item->origin, item->seq);
-    return error != 0 ? error : describe(queue, item);
+    if (error == 0) {
+        describe(queue, item);
+    }
+    return error;
 }
 
 /* Counts the events ahead in the record at the cursor. */

@@ -95,7 +95,6 @@ struct gs_queue {
     uint64_t indexed, last;
 };
 
-/* Returns NULL when out of memory. */
 struct gs_queue *gs_queue_new(struct gs_gateway *gateway, const char *region, struct gs_shelf *shelf,
                               struct gs_slice name);
 void gs_queue_free(struct gs_queue *queue);
@@ -139,8 +138,8 @@ int gs_queue_next(struct gs_queue *queue);
 /* Determines whether the setting `storedIn` holds the event back. It needs a read transaction, and uses the
  * confirmations that had arrived when that began. */
 int gs_queue_check_held(struct gs_queue *queue, const gs_origin *origin, uint64_t seq, bool *ret_held);
-/* Adds the event that gs_queue_next has found to the events in progress. Returns 0 or GS_ENOMEM. */
-int gs_queue_meet(struct gs_queue *queue);
+/* Adds the event that gs_queue_next has found to the events in progress. */
+void gs_queue_meet(struct gs_queue *queue);
 /* Looks up an event by its id, and fills in its position and the aggregates that it changed. Returns GS_ENOTFOUND if
  * the log no longer has it. */
 int gs_queue_describe(struct gs_queue *queue, struct gs_work_item *item);

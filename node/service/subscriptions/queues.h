@@ -38,7 +38,7 @@ enum {
 
 struct gs_queues;
 
-/* Creates the region's registry of subscriptions. Borrows `gateway` and `region`. Returns NULL when out of memory. */
+/* Creates the region's registry of subscriptions. Borrows `gateway` and `region`. */
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region);
 /* Sets the region's retention settings, which are borrowed. `queues` may be NULL. */
 void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention);

@@ -31,25 +31,22 @@ bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_
     return seq <= gs_reach_seq(reach, origin);
 }
 
-int gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
+void gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq) {
     uint32_t at = find(reach, origin);
     if (at < reach->count && gs_origin_equal(&reach->heads[at].origin, origin)) {
         reach->heads[at].prefix = seq > reach->heads[at].seq ? 0 : reach->heads[at].prefix;
         reach->heads[at].seq = seq > reach->heads[at].seq ? seq : reach->heads[at].seq;
-        return 0;
+        return;
     }
-    if (gs_array_grow(NULL, &reach->heads, reach->count, &reach->capacity, 8, sizeof *reach->heads) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &reach->heads, reach->count, &reach->capacity, 8, sizeof *reach->heads);
     memmove(reach->heads + at + 1, reach->heads + at, (reach->count - at) * sizeof *reach->heads);
     reach->heads[at] = (struct gs_causal_head){.origin = *origin, .seq = seq};
     reach->count++;
-    return 0;
 }
 
 bool gs_reach_is_cursor(struct gs_slice text) {
     struct gs_cursor *cursor = malloc(sizeof *cursor);
-    bool is = cursor != NULL && text.length > 0 && gs_cursor_parse(text, cursor);
+    bool is = text.length > 0 && gs_cursor_parse(text, cursor);
     free(cursor);
     return is;
 }
@@ -94,7 +91,9 @@ static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struc
         bool is_harmless = position < reach->position || passed == seq; /* a cursor may say less than was read */
         error = is_harmless ? 0 : follows_floor(reader, &head->origin, seq, floor, &is_harmless);
         reach->gap += error != 0 || is_harmless ? 0 : passed - seq;
-        error = error != 0 ? error : gs_reach_pass(reach, &head->origin, passed);
+        if (error == 0) {
+            gs_reach_pass(reach, &head->origin, passed);
+        }
         if (position > reach->position) {
             *next = position < *next ? position : *next;
             break;
@@ -107,7 +106,10 @@ static int skip_origin(struct gs_reach *reach, const struct gs_head *head, struc
 int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, struct gs_history_reader *reader) {
     const uint64_t passed = gs_reach_seq(reach, origin);
     if (seq >= passed) {
-        return seq > passed ? gs_reach_pass(reach, origin, seq) : 0;
+        if (seq > passed) {
+            gs_reach_pass(reach, origin, seq);
+        }
+        return 0;
     }
     struct gs_located found = {0};
     const int error = gs_locate_event(reader, origin, seq + 1, &found);
@@ -193,7 +195,9 @@ static int find_heads(struct gs_reach *reach, const struct gs_cursor_log *log, s
             low = before ? middle : low;
             high = before ? high : middle;
         }
-        error = error == 0 && low > 0 ? gs_reach_pass(reach, origin, low) : error;
+        if (error == 0 && low > 0) {
+            gs_reach_pass(reach, origin, low);
+        }
     }
     return error;
 }
@@ -212,13 +216,11 @@ static int move_to_cursor(struct gs_reach *reach, struct gs_cursor *cursor, cons
         reach->event = cursor->event;
     }
     error = 0;
-    for (uint32_t i = 0; cursor->has_cut && i < cursor->cut.count && error == 0; i++) {
-        error = gs_reach_pass(reach, &cursor->cut.heads[i].origin, cursor->cut.heads[i].seq);
-        if (error == 0) { /* both have the same order */
-            reach->heads[i].prefix = cursor->cut.heads[i].prefix;
-        }
+    for (uint32_t i = 0; cursor->has_cut && i < cursor->cut.count; i++) {
+        gs_reach_pass(reach, &cursor->cut.heads[i].origin, cursor->cut.heads[i].seq);
+        reach->heads[i].prefix = cursor->cut.heads[i].prefix; /* both have the same order */
     }
-    return error != 0 || cursor->has_cut ? error : find_heads(reach, log, reader);
+    return cursor->has_cut ? error : find_heads(reach, log, reader);
 }
 
 int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cursor_log *log,
@@ -228,7 +230,7 @@ int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cu
     uint64_t last = 0;
     uint64_t indexed = 0;
     struct gs_base base = {0};
-    int error = cursor == NULL ? GS_ENOMEM : reader->methods->extent(reader, &last, &indexed);
+    int error = reader->methods->extent(reader, &last, &indexed);
     error = error == 0 ? reader->methods->base(reader, &base) : error;
     if (error == 0 && gs_slice_is(to, "now")) {
         moved.position = indexed + 1;
@@ -239,7 +241,7 @@ int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cu
         error = gs_cursor_parse(to, cursor) ? move_to_cursor(&moved, cursor, log, reader) : GS_EINVAL;
     }
     for (uint32_t i = 0; moved.position > base.position && i < base.heads.count && error == 0; i++) {
-        error = gs_reach_pass(&moved, &base.heads.heads[i].origin, base.heads.heads[i].seq);
+        gs_reach_pass(&moved, &base.heads.heads[i].origin, base.heads.heads[i].seq);
     }
     gs_base_close(&base);
     free(cursor);

@@ -28,8 +28,8 @@ void gs_reach_close(struct gs_reach *reach);
 uint64_t gs_reach_seq(const struct gs_reach *reach, const gs_origin *origin);
 /* Returns true if the event was read. */
 bool gs_reach_has(const struct gs_reach *reach, const gs_origin *origin, uint64_t seq);
-/* Marks the event and all earlier events of its origin as read. Returns 0 or GS_ENOMEM. */
-int gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq);
+/* Marks the event and all earlier events of its origin as read. */
+void gs_reach_pass(struct gs_reach *reach, const gs_origin *origin, uint64_t seq);
 
 bool gs_reach_is_cursor(struct gs_slice text);
 /* Appends the read position to `out` as a cursor. */
@@ -37,7 +37,7 @@ void gs_reach_write(const struct gs_reach *reach, const struct gs_cursor_log *lo
 
 /* Replaces the read position with "start", "now" or a cursor of any region. "start" is the position from which the log
  * is complete, and "now" follows the last indexed record. Returns GS_EINVAL if the cursor is malformed or beyond the
- * log's end; other errors are GS_EIO, GS_ECORRUPT and GS_ENOMEM. */
+ * log's end; other errors are GS_EIO and GS_ECORRUPT. */
 int gs_reach_move(struct gs_reach *reach, struct gs_slice to, const struct gs_cursor_log *log,
                   struct gs_history_reader *reader);
 /* Compares the prefixes of the initial cursor with the log as their events arrive; call it before reading up to the
@@ -49,7 +49,7 @@ int gs_reach_check(struct gs_reach *reach, const struct gs_past *past, uint64_t 
  * type (base.h). Returns GS_ECORRUPT if the log's base does not explain the missing record, or GS_EIO. */
 int gs_reach_skip_removed(struct gs_reach *reach, const struct gs_queue_settings *settings, const struct gs_past *past);
 /* Makes reading continue after event `seq` of the origin, and moves the log position back if necessary: to the start,
- * if the next event was removed. Other origins are unaffected. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+ * if the next event was removed. Other origins are unaffected. Returns 0, GS_EIO or GS_ECORRUPT. */
 int gs_reach_resume(struct gs_reach *reach, const gs_origin *origin, uint64_t seq, struct gs_history_reader *reader);
 
 #endif

@@ -15,14 +15,12 @@ struct source {
     struct gs_queue_member member;
 };
 
-int gs_queue_regions_restart(struct gs_queue *queue) {
-    int error = 0;
+void gs_queue_regions_restart(struct gs_queue *queue) {
     gs_paused_close(&queue->paused);
-    for (uint32_t i = 0; i < queue->reach.count && error == 0 && gs_queue_settings_has_regions(&queue->settings); i++) {
+    for (uint32_t i = 0; i < queue->reach.count && gs_queue_settings_has_regions(&queue->settings); i++) {
         const struct gs_causal_head *head = &queue->reach.heads[i];
-        error = gs_paused_set(&queue->paused, &(struct gs_paused_origin){.origin = head->origin, .seq = head->seq});
+        gs_paused_set(&queue->paused, &(struct gs_paused_origin){.origin = head->origin, .seq = head->seq});
     }
-    return error;
 }
 
 /* Replaces each source that is older than the member's position. `cursor` is scratch space. */
@@ -78,8 +76,8 @@ static int adopt_item(struct gs_queue *queue, const struct gs_work *theirs, stru
     }
     item.lease = 0;
     int error = gs_queue_describe(queue, &item);
-    if (error == 0 && (error = gs_work_add(&queue->work, &item)) != 0) {
-        gs_work_item_close(&item);
+    if (error == 0) {
+        gs_work_add(&queue->work, &item);
     }
     return error;
 }
@@ -110,7 +108,7 @@ static int adopt_events(struct gs_queue *queue, const gs_origin *origin, const s
             continue;
         }
         if (ours->parked_count < GS_PARKED_MAX) {
-            error = gs_work_add_parked(ours, parked);
+            gs_work_add_parked(ours, parked);
         } else {
             *seq = parked->seq - 1;
         }
@@ -127,10 +125,9 @@ static int resume(struct gs_queue *queue, const gs_origin *origin, const struct 
 }
 
 /* Pauses the origins that are no longer delivered, and marks those that are added. */
-static int compare_settings(struct gs_queue *queue, const struct gs_queue_settings *before, struct source *sources) {
+static void compare_settings(struct gs_queue *queue, const struct gs_queue_settings *before, struct source *sources) {
     const struct gs_slice here = gs_slice_make(queue->region, strlen(queue->region));
-    int error = 0;
-    for (uint32_t i = 0; i < queue->past.origin_count && error == 0; i++) {
+    for (uint32_t i = 0; i < queue->past.origin_count; i++) {
         const struct gs_origin_name *name = &queue->past.origins[i];
         bool was_delivered = before != NULL && gs_queue_settings_deliver(before, here, name->region);
         bool is_delivered = gs_queue_settings_deliver(&queue->settings, here, name->region);
@@ -139,10 +136,9 @@ static int compare_settings(struct gs_queue *queue, const struct gs_queue_settin
         if (was_delivered && !is_delivered) {
             const struct gs_paused_origin entry = {
                 .origin = name->origin, .seq = gs_reach_seq(&queue->reach, &name->origin), .stopped_ms = gs_wall_ms()};
-            error = gs_paused_set(&queue->paused, &entry);
+            gs_paused_set(&queue->paused, &entry);
         }
     }
-    return error;
 }
 
 int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice state,
@@ -151,7 +147,8 @@ int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settin
     struct gs_cursor *cursor = malloc(sizeof *cursor);
     struct gs_queue_members members = gs_queue_members_of(state);
     struct gs_queue_member member;
-    int error = sources == NULL || cursor == NULL ? GS_ENOMEM : compare_settings(queue, before, sources);
+    compare_settings(queue, before, sources);
+    int error = 0;
     while (error == 0 && gs_queue_members_next(&members, &member)) {
         error = offer_member(queue, &member, wanted, cursor, sources);
     }

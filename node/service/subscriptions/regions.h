@@ -13,8 +13,8 @@
 #include "node/service/subscriptions/queue.h"
 
 /* Records the current read position as the point at which delivery begins for regions that are added to the `regions`
- * setting later. Call it after the position was set from the `from` setting. Returns 0 or GS_ENOMEM. */
-int gs_queue_regions_restart(struct gs_queue *queue);
+ * setting later. Call it after the position was set from the `from` setting. */
+void gs_queue_regions_restart(struct gs_queue *queue);
 
 /* Selects the regions whose positions count. */
 struct gs_queue_sources {
@@ -24,7 +24,7 @@ struct gs_queue_sources {
 
 /* Applies a change of the subscription's `regions` setting: pauses the events of removed regions, and resumes those of
  * added ones. `before` holds the old settings, or is NULL if no region was delivered. `state` is the subscription's
- * aggregate, which has each region's position to resume from. Returns 0, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+ * aggregate, which has each region's position to resume from. Returns 0, GS_EIO or GS_ECORRUPT. */
 int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settings *before, struct gs_slice state,
                             struct gs_queue_sources wanted);
 

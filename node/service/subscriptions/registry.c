@@ -4,8 +4,10 @@
 #include "node/base/system/log.h"
 #include "node/model/truncation.h"
 #include "node/service/subscriptions/losses.h"
+#include "node/service/subscriptions/member.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 
 #include <sodium.h>
 #include <stdio.h>
@@ -25,22 +27,18 @@ static struct gs_queue *use(struct gs_queues *queues, struct gs_slice name) {
     while (queue != NULL && !gs_slice_is(name, queue->name)) {
         queue = queue->next;
     }
-    if (queue == NULL && (queue = gs_queue_new(queues->gateway, queues->region, &queues->shelf, name)) != NULL) {
+    if (queue == NULL) {
+        queue = gs_queue_new(queues->gateway, queues->region, &queues->shelf, name);
         queue->next = queues->list;
         queues->list = queue;
     }
-    if (queue != NULL) {
-        queue->users++;
-    }
+    queue->users++;
     pthread_mutex_unlock(&queues->lock);
     return queue;
 }
 
 int gs_queues_enter(struct gs_queues *queues, struct gs_slice name, struct gs_queue **ret_queue) {
     *ret_queue = use(queues, name);
-    if (*ret_queue == NULL) {
-        return GS_ENOMEM;
-    }
     pthread_mutex_lock(&(*ret_queue)->lock);
     return gs_queue_load(*ret_queue);
 }
@@ -95,6 +93,19 @@ static bool has_patterns(struct gs_slice stored) {
            gs_map_get(gs_read_value(&reader), "aggregates").length > 0;
 }
 
+static void write_others(const char *region, struct gs_slice name, struct gs_slice state, struct gs_buffer *out) {
+    struct gs_queue_member member;
+    for (struct gs_queue_members all = gs_queue_members_of(state);
+         out != NULL && gs_queue_members_next(&all, &member);) {
+        if (!gs_slice_is(member.region, region)) {
+            gs_json_object(out, NULL);
+            gs_json_slice(out, "name", name);
+            gs_json_slice(out, "region", member.region);
+            gs_json_end_object(out);
+        }
+    }
+}
+
 static int read_page(struct gs_queues *queues, const struct gs_list_result *page, struct gs_buffer *ret_names,
                      struct gs_queue_counts *ret_count) {
     struct gs_buffer item = {0};
@@ -106,6 +117,7 @@ static int read_page(struct gs_queues *queues, const struct gs_list_result *page
         error = gs_json_parse((const char *)json.bytes, json.length, DEPTH_MAX, &item, NULL);
         struct gs_slice document = gs_slice_make(item.bytes, error == 0 ? item.length : 0);
         struct gs_slice ours = gs_map_get(gs_map_get(document, "state"), queues->region);
+        write_others(queues->region, name, gs_map_get(document, "state"), ret_count->others);
         if (gs_map_get(ours, "settings").length > 0) {
             gs_buffer_append(ret_names, name.bytes, name.length);
             gs_buffer_byte(ret_names, 0);
@@ -122,9 +134,6 @@ static int read_page(struct gs_queues *queues, const struct gs_list_result *page
 static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], struct gs_buffer *ret_names,
                      struct gs_queue_counts *ret_count) {
     struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    if (command == NULL) {
-        return GS_ENOMEM;
-    }
     command->request.list.type = gs_slice_make(GS_SUBSCRIPTION_TYPE, strlen(GS_SUBSCRIPTION_TYPE));
     command->request.list.after = gs_slice_make(after, strlen(after));
     command->request.list.limit = PAGE;
@@ -140,11 +149,11 @@ static int list_page(struct gs_queues *queues, char after[GS_ID_BYTES_MAX + 1], 
 int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, struct gs_queue_counts *ret_count) {
     char after[GS_ID_BYTES_MAX + 1] = "";
     int error = 0;
-    *ret_count = (struct gs_queue_counts){0};
+    ret_count->all = ret_count->limited = 0;
     do {
         error = list_page(queues, after, ret_names, ret_count);
     } while (error == 0 && after[0] != '\0');
-    return error != 0 ? error : ret_names->failed;
+    return error;
 }
 
 static bool read_event_name(struct gs_slice text, struct gs_event_name *ret_name) {
@@ -174,7 +183,7 @@ int gs_event_names_read(struct gs_slice value, const char *field, struct gs_aren
     }
     uint32_t count = value.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0;
     struct gs_event_name *names = gs_arena_alloc(arena, count * sizeof *names + 1);
-    for (uint32_t i = 0; i < count && names != NULL; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct gs_slice item = gs_skip_value(&reader);
         struct gs_reader text;
         gs_reader_init(&text, item.bytes, item.length);
@@ -186,7 +195,7 @@ int gs_event_names_read(struct gs_slice value, const char *field, struct gs_aren
     }
     *ret_names = names;
     *ret_count = count;
-    return names == NULL ? GS_ENOMEM : 0;
+    return 0;
 }
 
 static uint64_t shortest_retention_ms(struct gs_queues *queues) {
@@ -262,7 +271,7 @@ static void update_lags(struct gs_queues *queues, struct gs_history_pool *pool) 
     for (uint32_t i = 0; i < count.all && error == 0 && !atomic_load(&queues->ended); i++, name += strlen(name) + 1) {
         examined += examine(queues, gs_slice_make(name, strlen(name)), &holds) == 0 ? 1 : 0;
     }
-    if (error == 0 && examined == count.all && holds.failed == 0) {
+    if (error == 0 && examined == count.all) {
         gs_history_set_holds(pool, epoch, &holds);
     }
     if (error == 0) {
@@ -302,9 +311,6 @@ static const struct gs_background_kind monitor_kind = {.step = monitor, .is_low_
 
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) {
     struct gs_queues *queues = calloc(1, sizeof *queues);
-    if (queues == NULL) {
-        return NULL;
-    }
     queues->gateway = gateway;
     queues->region = region;
     pthread_mutex_init(&queues->lock, NULL);

@@ -34,14 +34,15 @@ bool gs_queue_is_reported(const struct gs_queue_shown *shown);
 struct gs_queue_counts {
     uint32_t all;
     uint32_t limited; /* the number of subscriptions that were created by tokens restricted to certain aggregates */
+    struct gs_buffer *others; /* if set, an open JSON array that receives the subscriptions of other regions */
 };
 
 /* Appends the names of this region's subscriptions to `ret_names`, each followed by a NUL, and counts them in
  * `ret_count`. */
 int gs_queues_names(struct gs_queues *queues, struct gs_buffer *ret_names, struct gs_queue_counts *ret_count);
 
-/* Parses a canonical array of "ORIGIN-SEQ" ids into the arena. `field` names the array in `problem`. Returns 0,
- * GS_EINVAL or GS_ENOMEM. */
+/* Parses a canonical array of "ORIGIN-SEQ" ids into the arena. `field` names the array in `problem`. Returns 0 or
+ * GS_EINVAL. */
 int gs_event_names_read(struct gs_slice value, const char *field, struct gs_arena *arena,
                         struct gs_event_name **ret_names, uint32_t *ret_count, struct gs_problem *problem);
 

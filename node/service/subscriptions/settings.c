@@ -39,7 +39,7 @@ static int read_list(struct gs_slice value, const char *field, uint32_t max, boo
         return gs_problem_set(problem, GS_ETOOBIG, field, "has more than %u names", (unsigned)max);
     }
     struct gs_slice *texts = gs_arena_alloc(arena, count * sizeof *texts);
-    for (uint32_t i = 0; i < count && texts != NULL; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         texts[i] = read_text(gs_skip_value(&reader));
         if (!valid(texts[i])) {
             return gs_problem_set(problem, GS_EINVAL, field,
@@ -49,7 +49,7 @@ static int read_list(struct gs_slice value, const char *field, uint32_t max, boo
     }
     *ret_texts = texts;
     *ret_count = count;
-    return texts == NULL ? gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM)) : 0;
+    return 0;
 }
 
 static int read_number(struct gs_slice value, const char *field, int64_t min, int64_t max, uint32_t *ret_number,

@@ -36,8 +36,8 @@ struct gs_queue_settings {
 };
 
 /* Parses a subscription's settings from a map in the canonical encoding. If `stored` is true, the map may also have the
- * aggregate patterns of the creator's token, which clients cannot set. Returns 0, GS_ENOMEM, or GS_EINVAL or GS_ETOOBIG
- * with the field in `problem`. */
+ * aggregate patterns of the creator's token, which clients cannot set. Returns 0 or GS_EINVAL or GS_ETOOBIG with the
+ * field in `problem`. */
 int gs_queue_settings_read(struct gs_slice value, bool stored, struct gs_arena *arena,
                            struct gs_queue_settings *ret_settings, struct gs_problem *problem);
 /* Appends the settings in their stored format. */

@@ -21,9 +21,7 @@ struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf) {
     }
     discard(cache);
     cache = calloc(1, sizeof *cache);
-    if (cache != NULL) {
-        cache->made_ms = now_ms;
-    }
+    cache->made_ms = now_ms;
     return cache;
 }
 

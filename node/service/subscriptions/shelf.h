@@ -20,8 +20,8 @@ struct gs_shelf {
     _Atomic(struct gs_shelved *) cache;
 };
 
-/* Takes the shared cache of log records. Creates an empty one if the shared cache is in use or too old. The caller
- * owns the result until gs_shelf_return. Returns NULL when out of memory. */
+/* Takes the shared cache of log records. Creates an empty one if the shared cache is in use or too old. The caller owns
+ * the result until gs_shelf_return. */
 struct gs_shelved *gs_shelf_take(struct gs_shelf *shelf);
 /* Makes `cache` the shared cache of log records, takes ownership of it, and frees the previous one. With NULL, it only
  * frees the previous one. */

@@ -81,10 +81,6 @@ static void write_group(const struct gs_work *work, struct gs_work_item *const *
 static void write_items(const struct gs_work *work, struct gs_buffer *out) {
     struct gs_work_item **sorted = malloc((work->count + 1) * sizeof *sorted);
     uint32_t groups = 0;
-    if (sorted == NULL) {
-        out->failed = GS_ENOMEM;
-        return;
-    }
     for (uint32_t i = 0; i < work->count; i++) {
         sorted[i] = &work->items[i];
     }
@@ -128,7 +124,7 @@ void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out
     }
 }
 
-static int read_leases(struct gs_reader *reader, struct gs_work *work) {
+static void read_leases(struct gs_reader *reader, struct gs_work *work) {
     for (uint32_t left = gs_read_array(reader, GS_WORK_ITEMS_MAX); left > 0 && reader->error == 0; left--) {
         struct gs_worker_lease lease = {.number = work->lease_count + 1};
         gs_read_array_exact(reader, LEASE_MEMBERS);
@@ -136,17 +132,14 @@ static int read_leases(struct gs_reader *reader, struct gs_work *work) {
         lease.until_ms = gs_read_uint(reader);
         if (reader->error == 0) {
             memcpy(lease.id, id.bytes, id.length);
-            if (gs_array_grow(NULL, &work->leases, work->lease_count, &work->lease_capacity, 8, sizeof lease) != 0) {
-                return GS_ENOMEM;
-            }
+            gs_array_grow(NULL, &work->leases, work->lease_count, &work->lease_capacity, 8, sizeof lease);
             work->leases[work->lease_count++] = lease;
         }
     }
     work->lease_last = work->lease_count;
-    return 0;
 }
 
-static int read_group(struct gs_reader *reader, struct gs_work *work) {
+static void read_group(struct gs_reader *reader, struct gs_work *work) {
     struct gs_work_item item = {0};
     uint32_t count = gs_read_array(reader, GROUP_HEAD + GS_WORK_ITEMS_MAX);
     item.origin = gs_statement_read_origin(reader);
@@ -156,15 +149,10 @@ static int read_group(struct gs_reader *reader, struct gs_work *work) {
     item.due_ms = gs_read_uint(reader);
     for (uint32_t i = GROUP_HEAD; i < count && reader->error == 0; i++) {
         item.seq += gs_read_uint(reader);
-        if (reader->error == 0 && gs_work_add(work, &item) != 0) {
-            return GS_ENOMEM;
+        if (reader->error == 0) {
+            gs_work_add(work, &item);
         }
     }
-    return 0;
-}
-
-static int corrupt_unless(int error, const struct gs_reader *reader) {
-    return error != 0 ? error : reader->error != 0 ? GS_ECORRUPT : 0;
 }
 
 int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *ret_statement, struct gs_work *work) {
@@ -175,16 +163,15 @@ int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *re
     statement.cursor = gs_read_str(&reader, SIZE_MAX);
     statement.gone = gs_read_uint(&reader);
     statement.written_ms = gs_read_uint(&reader);
-    int error = read_leases(&reader, work);
-    for (uint32_t left = gs_read_array(&reader, GS_WORK_ITEMS_MAX); left > 0 && error == 0 && reader.error == 0;
-         left--) {
-        error = read_group(&reader, work);
+    read_leases(&reader, work);
+    for (uint32_t left = gs_read_array(&reader, GS_WORK_ITEMS_MAX); left > 0 && reader.error == 0; left--) {
+        read_group(&reader, work);
     }
-    error = corrupt_unless(error, &reader);
-    if (error == 0) {
-        *ret_statement = statement;
+    if (reader.error != 0) {
+        return GS_ECORRUPT;
     }
-    return error;
+    *ret_statement = statement;
+    return 0;
 }
 
 int gs_statement_read_parked(struct gs_slice value, struct gs_work *work) {
@@ -197,10 +184,8 @@ int gs_statement_read_parked(struct gs_slice value, struct gs_work *work) {
         parked.seq = gs_read_uint(&reader);
         parked.attempts = gs_read_u32(&reader, UINT32_MAX);
         parked.parked_ms = gs_read_uint(&reader);
-        if (gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof parked) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof parked);
         work->parked[work->parked_count++] = parked;
     }
-    return corrupt_unless(0, &reader);
+    return reader.error != 0 ? GS_ECORRUPT : 0;
 }

@@ -28,7 +28,7 @@ void gs_statement_write_parked(const struct gs_work *work, struct gs_buffer *out
 
 /* gs_statement_read_place parses a subscription's stored progress into an empty `work`, and gs_statement_read_parked
  * adds its parked events. They do not look up the events in the log, so each event's `position` is 0 and it has no
- * `keys`. The cursor borrows from `value`. They return 0, GS_ECORRUPT or GS_ENOMEM. */
+ * `keys`. The cursor borrows from `value`. They return 0 or GS_ECORRUPT. */
 int gs_statement_read_place(struct gs_slice value, struct gs_place_statement *ret_statement, struct gs_work *work);
 int gs_statement_read_parked(struct gs_slice value, struct gs_work *work);
 

@@ -158,9 +158,6 @@ int gs_handle_take_events(struct gs_request *request, struct gs_response *respon
     struct gs_slice values[2] = {{0}};
     uint32_t wait_ms = 0;
     struct worker *worker = gs_step_state(request, sizeof *worker, NULL);
-    if (worker == NULL) {
-        return gs_fault_set(fault, GS_ENOMEM);
-    }
     struct gs_queue_take *take = &worker->take;
     *take = (struct gs_queue_take){.limit = GS_QUEUE_TAKE_DEFAULT,
                                    .arrived_ms = gs_mono_ms(),

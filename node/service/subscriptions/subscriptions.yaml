@@ -42,7 +42,8 @@
       `from` sets the start position of a new subscription. An existing subscription is repositioned only if `from`
       differs from its previous value. If the subscription exists in another region but not yet in this one, it
       continues from its position in the other region. A subscription that is created with a token limited to some
-      aggregates is limited to the same aggregates. See `docs/subscriptions.md`.
+      aggregates is limited to the same aggregates, and each worker's token must allow at least those. See
+      `docs/guides/subscriptions.md`.
     requestBody:
       required: true
       content:
@@ -112,7 +113,8 @@
     description: >-
       Acknowledges all events of the lease except those listed in `failed`, `released` or `running`. Acknowledged
       events are not delivered again in this region. Failed events are delivered again with exponential backoff and are
-      parked (dead-lettered) when their `retries` are exhausted. The request is idempotent.
+      parked (dead-lettered) when their `retries` are exhausted. If leases keep expiring, the last retry delivers each
+      event alone, so an event that crashes workers cannot cause others to be parked. The request is idempotent.
     requestBody:
       required: true
       content:
@@ -280,6 +282,14 @@ SubscriptionList:
   required: [items]
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/Subscription"}}
+    otherRegions:
+      type: array
+      description: The subscriptions that other regions have. Empty for a token with aggregate patterns.
+      items:
+        type: object
+        additionalProperties: false
+        required: [name, region]
+        properties: {name: {type: string}, region: {$ref: "#/components/schemas/Region"}}
 TakeRequest:
   type: object
   additionalProperties: false

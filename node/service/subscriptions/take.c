@@ -39,7 +39,9 @@ static int choose_under_way(struct gs_queue *queue, struct gs_choice *choice) {
         if (error == 0 && item->announces_expiry && gs_choice_takes(choice, item)) {
             error = gs_queue_drop_void(queue, item, &is_dropped);
         }
-        error = error != 0 || is_dropped ? error : gs_choice_offer(choice, &queue->work, i++);
+        if (error == 0 && !is_dropped) {
+            gs_choice_offer(choice, &queue->work, i++);
+        }
     }
     return error;
 }
@@ -55,13 +57,15 @@ static int choose_new(struct gs_queue *queue, struct gs_choice *choice) {
         if (error == 0) {
             error = admit(queue, &queue->cursor.record->head.origin, queue->cursor.event->seq);
         }
-        error = error == 0 ? gs_queue_meet(queue) : error;
+        if (error == 0) {
+            gs_queue_meet(queue);
+        }
         bool is_dropped = false;
         error = error == 0 ? gs_queue_screen(queue, choice, &is_dropped) : error;
         if (error == 0 && is_dropped) {
             error = gs_mono_ms() > end_ms ? GS_EBUSY : 0;
         } else if (error == 0) {
-            error = gs_choice_offer_added(choice, &queue->work, queue->reach.position, event);
+            gs_choice_offer_added(choice, &queue->work, queue->reach.position, event);
         }
     }
     return error == GS_ENOTFOUND ? 0 : error;
@@ -98,8 +102,8 @@ static int lease(struct gs_queue_call *call, struct gs_queue *queue, struct gs_c
     uint8_t random[(GS_LEASE_ID_SIZE - 1) / 2];
     randombytes_buf(random, sizeof random);
     sodium_bin2hex(id, GS_LEASE_ID_SIZE, random, sizeof random);
-    int error = gs_work_lease(&queue->work, choice, id, now_ms + queue->settings.ack_s * UINT64_C(1000));
-    return error != 0 ? error : gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
+    gs_work_lease(&queue->work, choice, id, now_ms + queue->settings.ack_s * UINT64_C(1000));
+    return gs_queue_store(queue, GS_QUEUE_PLACE, call->who->subject, call->problem);
 }
 
 struct taken {
@@ -180,7 +184,7 @@ static int take_now(struct gs_queue_call *call, struct gs_queue_take *take, stru
     struct gs_choice choice = {
         .now_ms = gs_wall_ms(), .limit = take->limit, .chosen = malloc(take->limit * sizeof *choice.chosen)};
     struct gs_queue *queue = NULL;
-    int error = choice.chosen == NULL ? GS_ENOMEM : gs_queue_call_enter(call, &queue);
+    int error = gs_queue_call_enter(call, &queue);
     size_t length = call->out->length;
     if (error == 0 && (error = take_from(call, queue, &choice, take, taken)) != 0) {
         gs_queue_unload(queue);      /* undelivered events will be read again */
@@ -236,7 +240,7 @@ static int end_lease(struct gs_queue *queue, const char *id, const struct gs_eve
     uint32_t *indexes = calloc(count + 1, sizeof *indexes); /* in `names` */
     uint32_t own_count = 0;
     uint32_t wrong = 0;
-    int error = own == NULL || indexes == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         bool is_foreign = false;
         struct gs_event_name name = names[i];
@@ -297,10 +301,8 @@ int gs_queues_done(struct gs_queue_call *call, struct gs_slice lease, const stru
         error = gs_event_names_read(lists[outcome], list_fields[outcome], &arena, &list, &length, call->problem);
         for (uint32_t i = 0; error == 0 && i < length; i++) {
             list[i].outcome = outcome;
-            error = gs_array_grow(NULL, &names, count, &capacity, 16, sizeof *names);
-            if (error == 0) {
-                names[count++] = list[i];
-            }
+            gs_array_grow(NULL, &names, count, &capacity, 16, sizeof *names);
+            names[count++] = list[i];
         }
     }
     if (error == 0 && lease.length == GS_LEASE_ID_SIZE - 1) {

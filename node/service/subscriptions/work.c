@@ -27,10 +27,8 @@ static bool is_after(const struct gs_work_item *a, const struct gs_work_item *b)
     return a->position > b->position || (a->position == b->position && a->event > b->event);
 }
 
-int gs_work_add(struct gs_work *work, const struct gs_work_item *item) {
-    if (gs_array_grow(NULL, &work->items, work->count, &work->capacity, 16, sizeof *work->items) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_work_add(struct gs_work *work, const struct gs_work_item *item) {
+    gs_array_grow(NULL, &work->items, work->count, &work->capacity, 16, sizeof *work->items);
     uint32_t at = work->count;
     while (at > 0 && is_after(&work->items[at - 1], item)) {
         at--;
@@ -38,7 +36,6 @@ int gs_work_add(struct gs_work *work, const struct gs_work_item *item) {
     memmove(work->items + at + 1, work->items + at, (work->count - at) * sizeof *work->items);
     work->items[at] = *item;
     work->count++;
-    return 0;
 }
 
 static bool is_event(const gs_origin *a, uint64_t a_seq, const gs_origin *b, uint64_t b_seq) {
@@ -75,19 +72,20 @@ static void drop_lease(struct gs_work *work, struct gs_worker_lease *lease) {
     memmove(lease, lease + 1, (work->lease_count - at) * sizeof *lease);
 }
 
-int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked) {
-    if (gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof *parked) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked) {
+    gs_array_grow(NULL, &work->parked, work->parked_count, &work->parked_capacity, 8, sizeof *parked);
     work->parked[work->parked_count++] = *parked;
     work->parked_changed = true;
-    return 0;
 }
 
 static bool park(struct gs_work *work, const struct gs_work_item *item, uint64_t now_ms) {
     const struct gs_parked parked = {
         .origin = item->origin, .seq = item->seq, .attempts = item->attempts, .parked_ms = now_ms};
-    return work->parked_count < GS_PARKED_MAX && gs_work_add_parked(work, &parked) == 0;
+    if (work->parked_count >= GS_PARKED_MAX) {
+        return false;
+    }
+    gs_work_add_parked(work, &parked);
+    return true;
 }
 
 void gs_work_drop_after(struct gs_work *work, const gs_origin *origin, uint64_t seq) {
@@ -161,14 +159,11 @@ static uint32_t blocked_slot(const struct gs_choice *choice, uint64_t key) {
     return at;
 }
 
-static int hold(struct gs_choice *choice, uint64_t key) {
+static void hold(struct gs_choice *choice, uint64_t key) {
     if (choice->blocked_count * 2 >= choice->blocked_capacity) {
         struct gs_choice wider = *choice;
         wider.blocked_capacity = choice->blocked_capacity == 0 ? 64 : choice->blocked_capacity * 2;
         wider.blocked = calloc(wider.blocked_capacity, sizeof *wider.blocked);
-        if (wider.blocked == NULL) {
-            return GS_ENOMEM;
-        }
         for (uint32_t i = 0; i < choice->blocked_capacity; i++) {
             if (choice->blocked[i] != 0) {
                 wider.blocked[blocked_slot(&wider, choice->blocked[i])] = choice->blocked[i];
@@ -181,7 +176,6 @@ static int hold(struct gs_choice *choice, uint64_t key) {
     uint32_t at = blocked_slot(choice, key);
     choice->blocked_count += choice->blocked[at] == 0 ? 1 : 0;
     choice->blocked[at] = key;
-    return 0;
 }
 
 static bool is_blocked(const struct gs_choice *choice, const struct gs_work_item *item) {
@@ -202,21 +196,19 @@ bool gs_choice_takes(const struct gs_choice *choice, const struct gs_work_item *
            (!goes_alone(choice, item) || choice->count == 0);
 }
 
-int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index) {
+void gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index) {
     const struct gs_work_item *item = &work->items[index];
     const bool takes = gs_choice_takes(choice, item);
     if (takes) {
         choice->chosen[choice->count++] = index;
         choice->full = goes_alone(choice, item) || choice->count >= choice->limit;
     }
-    int error = 0;
-    for (uint32_t i = 0; i < item->key_count && error == 0 && (!takes || item->attempts > 0); i++) {
-        error = hold(choice, item->keys[i]);
+    for (uint32_t i = 0; i < item->key_count && (!takes || item->attempts > 0); i++) {
+        hold(choice, item->keys[i]);
     }
-    return error;
 }
 
-int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event) {
+void gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event) {
     const struct gs_work_item added = {.position = position, .event = event};
     uint32_t index = work->count - 1;
     while (index > 0 && is_after(&work->items[index], &added)) {
@@ -225,7 +217,7 @@ int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, 
     for (uint32_t i = 0; index + 1 < work->count && i < choice->count; i++) {
         choice->chosen[i] += choice->chosen[i] >= index ? 1 : 0;
     }
-    return gs_choice_offer(choice, work, index);
+    gs_choice_offer(choice, work, index);
 }
 
 void gs_choice_close(struct gs_choice *choice) {
@@ -234,18 +226,15 @@ void gs_choice_close(struct gs_choice *choice) {
     choice->blocked_count = choice->blocked_capacity = 0;
 }
 
-int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
-                  uint64_t until_ms) {
-    if (gs_array_grow(NULL, &work->leases, work->lease_count, &work->lease_capacity, 8, sizeof *work->leases) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
+                   uint64_t until_ms) {
+    gs_array_grow(NULL, &work->leases, work->lease_count, &work->lease_capacity, 8, sizeof *work->leases);
     struct gs_worker_lease *lease = &work->leases[work->lease_count++];
     *lease = (struct gs_worker_lease){.number = ++work->lease_last, .until_ms = until_ms};
     memcpy(lease->id, id, GS_LEASE_ID_SIZE);
     for (uint32_t i = 0; i < choice->count; i++) {
         work->items[choice->chosen[i]].lease = lease->number;
     }
-    return 0;
 }
 
 static bool is_ended(const struct gs_work *work, const char *id) {

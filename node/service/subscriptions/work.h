@@ -81,9 +81,8 @@ void gs_work_close(struct gs_work *work);
 void gs_work_clear(struct gs_work *work);
 void gs_work_item_close(struct gs_work_item *item);
 
-/* Inserts an event in log order, and takes ownership of its `keys`. After GS_ENOMEM, nothing has changed and the caller
- * still owns `keys`. */
-int gs_work_add(struct gs_work *work, const struct gs_work_item *item);
+/* Inserts an event in log order, and takes ownership of its `keys`. */
+void gs_work_add(struct gs_work *work, const struct gs_work_item *item);
 /* Returns NULL if the event is not in progress. */
 struct gs_work_item *gs_work_find(const struct gs_work *work, const gs_origin *origin, uint64_t seq);
 
@@ -114,17 +113,17 @@ struct gs_choice {
 };
 /* True if gs_choice_offer would select the event. */
 bool gs_choice_takes(const struct gs_choice *choice, const struct gs_work_item *item);
-/* Selects the event at `index` if it can be delivered now. Returns 0 or GS_ENOMEM. */
-int gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index);
+/* Selects the event at `index` if it can be delivered now. */
+void gs_choice_offer(struct gs_choice *choice, const struct gs_work *work, uint32_t index);
 /* Calls gs_choice_offer for the event that gs_work_add has just inserted, which `position` and `event` identify. It
  * need not be last in work->items, because events taken over from another region can come later in this region's
  * log. */
-int gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event);
+void gs_choice_offer_added(struct gs_choice *choice, const struct gs_work *work, uint64_t position, uint32_t event);
 void gs_choice_close(struct gs_choice *choice);
 
-/* Creates a lease with this `id` for the selected events. After GS_ENOMEM, nothing has changed. */
-int gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
-                  uint64_t until_ms);
+/* Creates a lease with this `id` for the selected events. */
+void gs_work_lease(struct gs_work *work, const struct gs_choice *choice, const char id[GS_LEASE_ID_SIZE],
+                   uint64_t until_ms);
 
 /* What a worker reports about an event that it has not completed. */
 enum gs_work_outcome { GS_OUTCOME_FAILED, GS_OUTCOME_RELEASED, GS_OUTCOME_RUNNING, GS_OUTCOME_COUNT };
@@ -139,14 +138,13 @@ struct gs_event_name {
 /* Acknowledges the events of a lease, except those in `names`. A released event waits again, and uses no attempt.
  * Running events stay in the lease, which is then renewed. If a worker has already ended the lease, returns 0 and sets
  * `ret_again`. Returns GS_EGONE if the lease has expired, or GS_EINVAL if names[*ret_wrong] is not in the lease;
- * neither error changes anything. It can also return GS_ENOMEM. */
+ * neither error changes anything. */
 int gs_work_done(struct gs_work *work, const struct gs_work_rules *rules, const char *id,
                  const struct gs_event_name *names, uint32_t count, uint64_t now_ms, uint32_t *ret_wrong,
                  bool *ret_again);
 
-/* Appends an event to the parked list. The caller must ensure that the list stays within GS_PARKED_MAX. Returns 0 or
- * GS_ENOMEM. */
-int gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked);
+/* Appends an event to the parked list. The caller must ensure that the list stays within GS_PARKED_MAX. */
+void gs_work_add_parked(struct gs_work *work, const struct gs_parked *parked);
 /* Removes the origin's events after `seq`, whether they are in progress or parked. */
 void gs_work_drop_after(struct gs_work *work, const gs_origin *origin, uint64_t seq);
 

@@ -79,7 +79,7 @@ struct gs_audit {
     gs_hlc newest;                    /* of the own events that are known to be committed */
     gs_hlc gap_end;  /* no later event has lost its entry; UINT64_MAX until the source has found the last event */
     uint64_t losses; /* flights */
-    uint64_t lost;   /* for want of memory or of room, or refused */
+    uint64_t lost;   /* for want of room, or refused */
     struct gs_buffer erasures; /* that wait, as an array of struct gs_subject_cutoff */
     int erasure_error;
 };
@@ -176,9 +176,6 @@ static struct gs_audit_row *row_new(struct gs_audit *audit, const struct gs_audi
     size_t texts = entry->subject.length + entry->address.length + entry->action.length + entry->target.length +
                    entry->code.length + entry->request_id.length;
     struct gs_audit_row *row = gs_arena_alloc(&audit->rows, sizeof *row + texts + key.length);
-    if (row == NULL) {
-        return NULL;
-    }
     audit->bytes += sizeof *row + texts + key.length;
     uint8_t *at = row->text;
     *row = (struct gs_audit_row){.kept = *entry};
@@ -249,7 +246,7 @@ static bool add_to_sum(struct gs_audit *audit, const struct gs_audit_entry *entr
 static void add_row(struct gs_audit *audit, const struct gs_audit_entry *entry, struct gs_slice key) {
     struct gs_audit_row *row = row_new(audit, entry, key);
     if (row->summed) {
-        (void)gs_table_insert(&audit->sums, &row->entry); /* only an allocation can fail */
+        gs_table_insert(&audit->sums, &row->entry);
     }
     push(audit, row);
 }
@@ -520,10 +517,6 @@ static const struct gs_background_kind job_kind = {
 static int start(struct gs_audit_engine *engine, uint64_t retention_ms, struct gs_audit **ret_audit,
                  struct gs_problem *problem) {
     struct gs_audit *audit = calloc(1, sizeof *audit);
-    if (audit == NULL) {
-        engine->methods->close(engine);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     audit->engine = engine;
     audit->turns = engine->methods->local ? 1 : TURNS_FOR_A_SERVER;
     audit->retention_ms = retention_ms;
@@ -795,5 +788,5 @@ int gs_audit_query(struct gs_audit *audit, const struct gs_audit_query *query, s
     audit->engine->fails_fast = false;
     pthread_mutex_unlock(&audit->writing);
     gs_buffer_byte(out, ']');
-    return error != 0 ? error : out->failed;
+    return error;
 }

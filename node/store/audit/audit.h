@@ -58,8 +58,8 @@ struct gs_audit_entry {
 };
 
 /* The audit log of the store that `url` names: its engine knows where that is, in the store's own database or in a file
- * of its own in `directory`, which is made if absent. `retention_ms` 0: for ever. GS_EIO, GS_ENOMEM or GS_EINVAL,
- * with a line in `problem`. Neither a server that is away nor a file that is unusable (file.h) is an error. */
+ * of its own in `directory`, which is made if absent. `retention_ms` 0: for ever. GS_EIO or GS_EINVAL, with a line in
+ * `problem`. Neither a server that is away nor a file that is unusable (file.h) is an error. */
 int gs_audit_open(const char *url, const char *directory, uint64_t retention_ms, struct gs_audit **ret_audit,
                   struct gs_problem *problem);
 /* Writes what waits, unless it has to wait for PostgreSQL to come back. NULL is allowed. */
@@ -130,8 +130,8 @@ struct gs_audit_query {
 };
 
 /* Appends entries, newest first, as a JSON array, those included that wait; `ret_next` is the number to go on before, 0
- * at the end. A search by player id may return a short or empty page before the end. GS_EIO, GS_ENOMEM, GS_ESTORE
- * (PostgreSQL is away). */
+ * at the end. A search by player id may return a short or empty page before the end. GS_EIO, GS_ESTORE (PostgreSQL is
+ * away). */
 int gs_audit_query(struct gs_audit *audit, const struct gs_audit_query *query, struct gs_buffer *out,
                    uint64_t *ret_next);
 

@@ -37,9 +37,6 @@ static int flush(struct copy *copy) {
 static int add_row(struct gs_audit_scan *scan, const struct gs_audit_row *stored) {
     struct copy *copy = (struct copy *)scan;
     struct gs_audit_row *row = gs_arena_alloc(&copy->arena, sizeof *row);
-    if (row == NULL) {
-        return GS_ENOMEM;
-    }
     *row = *stored;
     copy->newest_ms = row->last_ms > copy->newest_ms ? row->last_ms : copy->newest_ms;
     struct gs_slice *const texts[] = {&row->kept.subject, &row->kept.address, &row->kept.action,
@@ -48,9 +45,6 @@ static int add_row(struct gs_audit_scan *scan, const struct gs_audit_row *stored
         const size_t length = texts[i]->length;
         *texts[i] =
             gs_slice_make(length > 0 ? (const void *)gs_arena_copy(&copy->arena, texts[i]->bytes, length) : "", length);
-        if (texts[i]->bytes == NULL) {
-            return GS_ENOMEM;
-        }
     }
     if (!copy->has_begun) {
         copy->has_begun = true;

@@ -10,7 +10,7 @@ struct gs_audit_location {
 };
 
 /* The source is only read, and may be absent or of any release. No node may use the destination. Returns GS_EBUSY if
- * the destination already has entries, GS_ECORRUPT, GS_ESTORE, GS_EIO or GS_ENOMEM, and fills in `problem`. */
+ * the destination already has entries, GS_ECORRUPT, GS_ESTORE or GS_EIO, and fills in `problem`. */
 int gs_audit_copy(struct gs_audit_location from, struct gs_audit_location to, const struct gs_copy_progress *progress,
                   struct gs_problem *problem);
 /* Like gs_audit_copy, but first deletes the destination's entries. */

@@ -215,9 +215,6 @@ struct gs_audit_engine *gs_audit_file_open(const char *directory) {
                                                            .close = close_engine};
     const size_t size = strlen(directory) + 1;
     struct file_engine *file = calloc(1, sizeof *file + size);
-    if (file == NULL) {
-        return NULL;
-    }
     file->base.methods = &methods;
     memcpy(file->directory, directory, size);
     review_copies(file, 0);

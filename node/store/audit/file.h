@@ -11,7 +11,7 @@
 
 struct gs_audit_engine;
 
-/* `directory` is copied. Returns NULL when out of memory. A process has at most one such engine at a time. */
+/* `directory` is copied. A process has at most one such engine at a time. */
 struct gs_audit_engine *gs_audit_file_open(const char *directory);
 /* True if the directory of that engine has a damaged copy. The call never waits, and any thread may make it. */
 bool gs_audit_file_has_damaged_copy(void);

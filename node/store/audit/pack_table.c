@@ -69,9 +69,7 @@ static void append(struct gs_audit_open_pack *pack, const struct gs_audit_packed
 
 static int write_row(struct gs_audit_packs *packs, const struct gs_audit_open_pack *pack) {
     sqlite3_stmt *write = packs->statements[WRITE];
-    int result = pack->bytes.failed != 0
-                     ? SQLITE_NOMEM
-                     : sqlite3_bind_blob(write, 4, pack->bytes.bytes, (int)pack->bytes.length, SQLITE_STATIC);
+    int result = sqlite3_bind_blob(write, 4, pack->bytes.bytes, (int)pack->bytes.length, SQLITE_STATIC);
     return result == SQLITE_OK ? run(write, (const int64_t[]){pack->first, pack->least_ms, pack->greatest_ms}, 3)
                                : result;
 }
@@ -97,7 +95,7 @@ int gs_audit_packs_add(struct gs_audit_packs *packs, const struct gs_audit_packe
     }
     append(pack, packed);
     packs->changed = true;
-    return result == SQLITE_OK && pack->bytes.failed != 0 ? SQLITE_NOMEM : result;
+    return result;
 }
 
 /* --- retention --- */
@@ -130,8 +128,7 @@ static int trim_oldest(struct gs_audit_packs *packs, int64_t before_ms) {
         gs_audit_packs_forget(packs); /* otherwise the next write would bring the expired entries back */
     }
     rest.first = first;
-    result = rest.bytes.length > 0 || rest.bytes.failed != 0 ? write_row(packs, &rest)
-                                                             : run(packs->statements[DROP], &first, 1);
+    result = rest.bytes.length > 0 ? write_row(packs, &rest) : run(packs->statements[DROP], &first, 1);
     gs_buffer_close(&rest.bytes);
     return result;
 }
@@ -209,14 +206,8 @@ static int add_match(struct gs_audit_matches *matches, struct gs_audit_packed pa
                                         &entry->target,  &entry->code,    &entry->request_id};
     for (size_t i = 0; i < GS_AUDIT_PACK_TEXTS; i++) {
         members[i]->bytes = gs_arena_copy(&matches->arena, members[i]->bytes, members[i]->length);
-        if (members[i]->bytes == NULL) {
-            return SQLITE_NOMEM;
-        }
     }
-    if (gs_arena_grow(&matches->arena, (void *)&matches->entries, matches->count, &matches->capacity, 16,
-                      sizeof packed) != 0) {
-        return SQLITE_NOMEM;
-    }
+    gs_arena_grow(&matches->arena, (void *)&matches->entries, matches->count, &matches->capacity, 16, sizeof packed);
     matches->entries[matches->count++] = packed;
     return SQLITE_OK;
 }

@@ -141,14 +141,12 @@ static void put_sum(const struct gs_audit_row *row, struct sums *sums) {
     sums->count++;
 }
 
-static int bind_sums(struct sums *sums) {
+static void bind_sums(struct sums *sums) {
     enum { TIME = 1184 /* the OID of timestamptz */, TEXT = GS_PG_OID_TEXT, INT8 = GS_PG_OID_INT8 };
     static const uint32_t types[SUM_COLUMNS] = {TIME, TIME, TEXT, TEXT, TEXT, TEXT, INT8, TEXT, INT8, INT8};
-    int error = 0;
-    for (int i = 0; i < SUM_COLUMNS && error == 0; i++) {
-        error = gs_pg_add_array(&sums->parameters, &sums->columns[i], sums->count, types[i]);
+    for (int i = 0; i < SUM_COLUMNS; i++) {
+        gs_pg_add_array(&sums->parameters, &sums->columns[i], sums->count, types[i]);
     }
-    return error;
 }
 
 static void put_entry(const struct gs_audit_row *row, struct gs_buffer *rows) {
@@ -246,7 +244,7 @@ static int give_up(struct gs_pg_link *link, int error) {
     if (link->conn == NULL) {
         return error;
     }
-    const bool hopeless = error != GS_ENOMEM && is_hopeless(link);
+    const bool hopeless = is_hopeless(link);
     (void)gs_pg_link_command(link, "ROLLBACK"); /* the error that counts is the first */
     (void)(error == GS_EIO && gs_pg_explain_lock(link));
     return hopeless ? GS_EIO : GS_ESTORE;
@@ -267,10 +265,9 @@ static int write_plain(struct postgres_engine *engine, const struct gs_audit_row
             put_entry(row, &entries);
         }
     }
-    if (bind_sums(&sums) == 0 && entries.failed == 0) {
-        error = write_transaction(engine, batch, &entries, &sums);
-        error = error != 0 ? give_up(&engine->link, error) : 0;
-    }
+    bind_sums(&sums);
+    error = write_transaction(engine, batch, &entries, &sums);
+    error = error != 0 ? give_up(&engine->link, error) : 0;
     gs_buffer_close(&entries);
     for (int i = 0; i < SUM_COLUMNS; i++) {
         gs_buffer_close(&sums.columns[i]);
@@ -615,11 +612,7 @@ int gs_audit_postgres_open(const char *url, const char *directory, struct gs_aud
     struct postgres_engine *engine = calloc(1, sizeof *engine);
     char *copy = strdup(url);
     (void)directory;
-    if (engine == NULL || copy == NULL) {
-        free(engine);
-        free(copy);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
+    (void)problem;
     engine->base.methods = &methods;
     engine->url = copy;
     *ret_engine = &engine->base;

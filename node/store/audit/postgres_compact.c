@@ -8,7 +8,7 @@
 
 enum {
     DAY_MS = 86400000,
-    BLOCK = 4096,        /* numbers; a form serves one block */
+    BLOCK = 4096,        /* numbers; a prototype serves one block */
     NAME_SPAN = 1 << 24, /* a name serves at most so many numbers */
     NAME_USES = 1024,    /* and so many entries, which bounds what a search reads at once */
     RECALLED_USES = 64,
@@ -25,7 +25,8 @@ struct name {
     uint32_t uses_left;
 };
 
-struct form {
+/* The members that many entries share, which are a row of audit_forms. */
+struct prototype {
     struct gs_table_entry entry;
     uint64_t number, minute;
     /* The next row of audit_counts. */
@@ -37,8 +38,8 @@ struct form {
 /* One call's rows for each table. */
 struct batch {
     struct gs_audit_writer *writer;
-    struct gs_buffer names, forms, entries, counts;
-    struct gs_buffer key; /* of the form that was looked up last */
+    struct gs_buffer names, prototypes, entries, counts;
+    struct gs_buffer key; /* of the prototype that was looked up last */
 };
 
 static void put_bool(struct gs_buffer *out, bool value) {
@@ -62,12 +63,9 @@ static bool is_same(struct gs_slice a, struct gs_slice b) {
     return gs_slice_compare(a, b) == 0;
 }
 
-/* Returns a zeroed entry of `size` bytes with a copy of the key, or NULL when out of memory. */
+/* Returns a zeroed entry of `size` bytes with a copy of the key. */
 static void *add_entry(struct gs_table *table, struct gs_arena *arena, size_t size, struct gs_slice key) {
     struct gs_table_entry *entry = gs_arena_alloc(arena, size + key.length);
-    if (entry == NULL) {
-        return NULL;
-    }
     memset(entry, 0, size);
     if (key.length > 0) {
         memcpy((uint8_t *)entry + size, key.bytes, key.length);
@@ -76,26 +74,21 @@ static void *add_entry(struct gs_table *table, struct gs_arena *arena, size_t si
     if (table->bucket_count == 0) {
         randombytes_buf(table->secret, sizeof table->secret);
     }
-    return gs_table_insert(table, entry) == 0 ? entry : NULL;
+    gs_table_insert(table, entry);
+    return entry;
 }
 
 /* --- Names --- */
 
-/* `name` is the text's earlier name, or NULL. Returns NULL when out of memory. */
+/* `name` is the text's earlier name, or NULL. */
 static struct name *begin_name(struct gs_audit_writer *writer, struct name *name, bool is_path, struct gs_slice text,
                                struct gs_slice address, uint64_t number, uint64_t day) {
     const bool is_first = writer->names[0].count + writer->names[1].count == 0;
     writer->first_day = is_first || day < writer->first_day ? day : writer->first_day;
     writer->last_day = is_first || day > writer->last_day ? day : writer->last_day;
     name = name != NULL ? name : add_entry(&writer->names[is_path], &writer->name_arena, sizeof *name, text);
-    if (name == NULL) {
-        return NULL;
-    }
     if (!is_same(name->address, address)) {
         const void *copy = address.length > 0 ? gs_arena_copy(&writer->name_arena, address.bytes, address.length) : "";
-        if (copy == NULL) {
-            return NULL;
-        }
         name->address = gs_slice_make(copy, address.length);
     }
     name->number = number;
@@ -108,15 +101,11 @@ static struct name *begin_name(struct gs_audit_writer *writer, struct name *name
     return name;
 }
 
-int gs_audit_writer_recall(struct gs_audit_writer *writer, bool is_path, struct gs_slice text, struct gs_slice address,
-                           uint64_t number, uint64_t due_ms) {
+void gs_audit_writer_recall(struct gs_audit_writer *writer, bool is_path, struct gs_slice text, struct gs_slice address,
+                            uint64_t number, uint64_t due_ms) {
     struct name *known = (struct name *)gs_table_find(&writer->names[is_path], text);
     struct name *name = begin_name(writer, known, is_path, text, address, number, due_ms / DAY_MS);
-    if (name == NULL) {
-        return GS_ENOMEM;
-    }
     name->uses_left = RECALLED_USES;
-    return 0;
 }
 
 void gs_audit_writer_end_name(struct gs_audit_writer *writer, bool is_path, struct gs_slice text) {
@@ -141,14 +130,14 @@ static const struct name *use_name(struct batch *batch, bool is_path, struct gs_
         gs_pg_put_bytes(&batch->names, text);
         gs_pg_put_bytes(&batch->names, address);
     }
-    if (name != NULL && (!row->summed || name->summed_minute != minute)) {
+    if (!row->summed || name->summed_minute != minute) {
         name->summed_minute = row->summed ? minute : name->summed_minute;
         name->uses_left--;
     }
     return name;
 }
 
-/* --- Forms --- */
+/* --- Prototypes --- */
 
 static void put_array_if(struct gs_buffer *out, bool is_present, struct gs_buffer *elements, uint32_t count,
                          uint32_t type) {
@@ -160,43 +149,43 @@ static void put_array_if(struct gs_buffer *out, bool is_present, struct gs_buffe
     } else {
         gs_pg_put_null(out);
     }
-    out->failed = out->failed != 0 ? out->failed : elements->failed;
     gs_buffer_close(elements);
     *elements = (struct gs_buffer){0};
 }
 
-static void end_counts(struct batch *batch, struct form *form) {
-    if (form->count > 0) {
+static void end_counts(struct batch *batch, struct prototype *prototype) {
+    if (prototype->count > 0) {
         gs_pg_copy_row(&batch->counts, 5);
-        gs_pg_put_int8(&batch->counts, form->minute);
-        gs_pg_put_int8(&batch->counts, form->number);
-        put_array_if(&batch->counts, true, &form->additions, form->count, GS_PG_OID_INT8);
-        put_array_if(&batch->counts, form->has_repeats, &form->repeats, form->count, GS_PG_OID_INT8);
-        put_array_if(&batch->counts, form->has_addresses, &form->addresses, form->count, GS_PG_OID_TEXT);
-        form->count = 0;
-        form->has_repeats = form->has_addresses = false;
+        gs_pg_put_int8(&batch->counts, prototype->minute);
+        gs_pg_put_int8(&batch->counts, prototype->number);
+        put_array_if(&batch->counts, true, &prototype->additions, prototype->count, GS_PG_OID_INT8);
+        put_array_if(&batch->counts, prototype->has_repeats, &prototype->repeats, prototype->count, GS_PG_OID_INT8);
+        put_array_if(&batch->counts, prototype->has_addresses, &prototype->addresses, prototype->count, GS_PG_OID_TEXT);
+        prototype->count = 0;
+        prototype->has_repeats = prototype->has_addresses = false;
     }
 }
 
 static void end_all_counts(struct batch *batch) {
-    for (struct gs_table_entry *each = NULL; (each = gs_table_next(&batch->writer->forms, each)) != NULL;) {
-        end_counts(batch, (struct form *)each);
+    for (struct gs_table_entry *each = NULL; (each = gs_table_next(&batch->writer->prototypes, each)) != NULL;) {
+        end_counts(batch, (struct prototype *)each);
     }
 }
 
-static void forget_forms(struct gs_audit_writer *writer) {
-    gs_table_close(&writer->forms);
-    gs_arena_close(&writer->form_arena);
+static void forget_prototypes(struct gs_audit_writer *writer) {
+    gs_table_close(&writer->prototypes);
+    gs_arena_close(&writer->prototype_arena);
 }
 
-/* The key is the row of audit_forms without its number. Returns NULL when out of memory. */
-static struct form *use_form(struct batch *batch, const struct gs_audit_row *row, bool has_reference, uint64_t number) {
+/* The key is the row of audit_forms without its number. */
+static struct prototype *use_prototype(struct batch *batch, const struct gs_audit_row *row, bool has_reference,
+                                       uint64_t number) {
     struct gs_audit_writer *writer = batch->writer;
     const struct gs_audit_entry *entry = &row->kept;
     const char *kind = gs_audit_kind_name(entry->kind);
     if (number / BLOCK != writer->block) {
         end_all_counts(batch);
-        forget_forms(writer);
+        forget_prototypes(writer);
         writer->block = number / BLOCK;
     }
     batch->key.length = 0;
@@ -207,19 +196,17 @@ static struct form *use_form(struct batch *batch, const struct gs_audit_row *row
     gs_pg_put_bytes(&batch->key, entry->action);
     gs_pg_put_bytes(&batch->key, entry->code);
     put_text_if(&batch->key, has_reference, entry->target);
-    if (batch->key.failed != 0) {
-        return NULL;
-    }
     const struct gs_slice key = gs_slice_make(batch->key.bytes, batch->key.length);
-    struct form *form = (struct form *)gs_table_find(&writer->forms, key);
-    if (form == NULL && (form = add_entry(&writer->forms, &writer->form_arena, sizeof *form, key)) != NULL) {
-        form->number = number;
-        form->minute = entry->time_ms / GS_AUDIT_MINUTE_MS;
-        gs_pg_copy_row(&batch->forms, 8);
-        gs_pg_put_int8(&batch->forms, number);
-        gs_buffer_append(&batch->forms, key.bytes, key.length);
+    struct prototype *prototype = (struct prototype *)gs_table_find(&writer->prototypes, key);
+    if (prototype == NULL) {
+        prototype = add_entry(&writer->prototypes, &writer->prototype_arena, sizeof *prototype, key);
+        prototype->number = number;
+        prototype->minute = entry->time_ms / GS_AUDIT_MINUTE_MS;
+        gs_pg_copy_row(&batch->prototypes, 8);
+        gs_pg_put_int8(&batch->prototypes, number);
+        gs_buffer_append(&batch->prototypes, key.bytes, key.length);
     }
-    return form;
+    return prototype;
 }
 
 /* --- Rows --- */
@@ -253,16 +240,13 @@ static bool parse_id(struct gs_slice id, uint64_t *ret_bits) {
 }
 
 /* `reference` may be NULL. */
-static int add_row(struct batch *batch, const struct gs_audit_row *row, const struct gs_audit_row *reference,
-                   uint64_t number) {
+static void add_row(struct batch *batch, const struct gs_audit_row *row, const struct gs_audit_row *reference,
+                    uint64_t number) {
     const struct gs_audit_entry *entry = &row->kept;
     const struct gs_slice target = reference != NULL ? reference->kept.target : entry->target;
-    const struct form *form = use_form(batch, row, reference != NULL, number);
+    const struct prototype *prototype = use_prototype(batch, row, reference != NULL, number);
     const struct name *subject = use_name(batch, false, entry->subject, row, number);
     const struct name *path = target.length > 0 ? use_name(batch, true, target, row, number) : NULL;
-    if (form == NULL || subject == NULL || (path == NULL && target.length > 0)) {
-        return GS_ENOMEM;
-    }
     uint64_t id = 0;
     const bool has_id = parse_id(entry->request_id, &id);
     const struct gs_slice rest =
@@ -273,55 +257,50 @@ static int add_row(struct batch *batch, const struct gs_audit_row *row, const st
     put_time(out, entry->time_ms, row->time_us);
     gs_pg_put_int8(out, number);
     gs_pg_put_int8(out, (number - subject->number) << 37 | (path != NULL ? (number - path->number) << 13 | 1 : 0) |
-                            (number - form->number) << 1);
+                            (number - prototype->number) << 1);
     put_number_if(out, has_id, id);
     is_instant(row) ? gs_pg_put_null(out) : put_time(out, row->last_ms, row->last_us);
     put_number_if(out, row->count != 1, row->count);
     put_text_if(out, rest.length > 0, rest);
     put_text_if(out, !is_same(entry->address, subject->address), entry->address);
-    return 0;
 }
 
-static int add_to_sum(struct batch *batch, const struct gs_audit_row *row, uint64_t number) {
+static void add_to_sum(struct batch *batch, const struct gs_audit_row *row, uint64_t number) {
     const struct gs_audit_entry *entry = &row->kept;
-    struct form *form = use_form(batch, row, false, number);
+    struct prototype *prototype = use_prototype(batch, row, false, number);
     const struct name *subject = use_name(batch, false, entry->subject, row, number);
-    if (form == NULL || subject == NULL) {
-        return GS_ENOMEM;
-    }
     const bool has_address = !is_same(entry->address, subject->address);
-    gs_pg_put_int8(&form->additions, (number - subject->number) << 28 | (number - form->number) << 16 |
-                                         entry->time_ms % GS_AUDIT_MINUTE_MS);
-    gs_pg_put_int8(&form->repeats, row->count << 16 | row->last_ms % GS_AUDIT_MINUTE_MS);
-    put_text_if(&form->addresses, has_address, entry->address);
-    form->has_repeats = form->has_repeats || row->count != 1 || !is_instant(row);
-    form->has_addresses = form->has_addresses || has_address;
-    if (++form->count == ADDITIONS_MAX) {
-        end_counts(batch, form);
+    gs_pg_put_int8(&prototype->additions, (number - subject->number) << 28 | (number - prototype->number) << 16 |
+                                              entry->time_ms % GS_AUDIT_MINUTE_MS);
+    gs_pg_put_int8(&prototype->repeats, row->count << 16 | row->last_ms % GS_AUDIT_MINUTE_MS);
+    put_text_if(&prototype->addresses, has_address, entry->address);
+    prototype->has_repeats = prototype->has_repeats || row->count != 1 || !is_instant(row);
+    prototype->has_addresses = prototype->has_addresses || has_address;
+    if (++prototype->count == ADDITIONS_MAX) {
+        end_counts(batch, prototype);
     }
-    return 0;
 }
 
 static bool is_addition(const struct gs_audit_row *row) {
     return row->summed && row->number == 0;
 }
 
-static int encode(struct batch *batch, const struct gs_audit_row *first, uint64_t number) {
-    int error = 0;
-    for (const struct gs_audit_row *row = first; row != NULL && error == 0; row = row->next) {
+static void encode(struct batch *batch, const struct gs_audit_row *first, uint64_t number) {
+    for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
         if (!is_addition(row)) {
             const struct gs_audit_row *reference =
                 row->next != NULL && is_reference_of(row->next, row) ? row->next : NULL;
-            error = add_row(batch, row, reference, row->number > 0 ? row->number : number);
+            add_row(batch, row, reference, row->number > 0 ? row->number : number);
             number += reference != NULL ? 2 : 1;
             row = reference != NULL ? reference : row;
         }
     }
-    for (const struct gs_audit_row *row = first; row != NULL && error == 0; row = row->next) {
-        error = is_addition(row) ? add_to_sum(batch, row, number++) : 0;
+    for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
+        if (is_addition(row)) {
+            add_to_sum(batch, row, number++);
+        }
     }
     end_all_counts(batch);
-    return error;
 }
 
 static int prepare_minutes(struct gs_pg_link *link, const struct gs_audit_row *first) {
@@ -338,9 +317,9 @@ static int prepare_minutes(struct gs_pg_link *link, const struct gs_audit_row *f
     }
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_add_array(&parameters, &minutes[0], counts[0], GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &minutes[1], counts[1], GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_link_prepare(link, "", "SELECT audit_prepare($1::bigint[], $2::bigint[])");
+    gs_pg_add_array(&parameters, &minutes[0], counts[0], GS_PG_OID_INT8);
+    gs_pg_add_array(&parameters, &minutes[1], counts[1], GS_PG_OID_INT8);
+    int error = gs_pg_link_prepare(link, "", "SELECT audit_prepare($1::bigint[], $2::bigint[])");
     error = error != 0 ? error : gs_pg_link_run(link, "", &parameters, &result);
     PQclear(result);
     gs_buffer_close(&minutes[0]);
@@ -356,14 +335,14 @@ int gs_audit_writer_write(struct gs_audit_writer *writer, struct gs_pg_link *lin
         gs_audit_writer_forget(writer);
     }
     struct batch batch = {.writer = writer};
-    int error = encode(&batch, first, number);
-    error = error != 0 ? error : prepare_minutes(link, first);
+    encode(&batch, first, number);
+    int error = prepare_minutes(link, first);
     error = error != 0 ? error : gs_pg_copy(link, "COPY audit_names FROM STDIN (FORMAT binary)", &batch.names);
-    error = error != 0 ? error : gs_pg_copy(link, "COPY audit_forms FROM STDIN (FORMAT binary)", &batch.forms);
+    error = error != 0 ? error : gs_pg_copy(link, "COPY audit_forms FROM STDIN (FORMAT binary)", &batch.prototypes);
     error = error != 0 ? error : gs_pg_copy(link, "COPY audit_entries FROM STDIN (FORMAT binary)", &batch.entries);
     error = error != 0 ? error : gs_pg_copy(link, "COPY audit_counts FROM STDIN (FORMAT binary)", &batch.counts);
     gs_buffer_close(&batch.names);
-    gs_buffer_close(&batch.forms);
+    gs_buffer_close(&batch.prototypes);
     gs_buffer_close(&batch.entries);
     gs_buffer_close(&batch.counts);
     gs_buffer_close(&batch.key);
@@ -371,7 +350,7 @@ int gs_audit_writer_write(struct gs_audit_writer *writer, struct gs_pg_link *lin
 }
 
 void gs_audit_writer_forget(struct gs_audit_writer *writer) {
-    forget_forms(writer);
+    forget_prototypes(writer);
     gs_table_close(&writer->names[0]);
     gs_table_close(&writer->names[1]);
     gs_arena_close(&writer->name_arena);

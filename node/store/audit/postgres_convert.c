@@ -47,8 +47,8 @@ static int recall_names(struct gs_pg_link *link, struct gs_audit_writer *writer)
     PGresult *names = NULL;
     int error = gs_pg_link_query(link, known_names, &names);
     for (int i = 0; error == 0 && i < PQntuples(names); i++) {
-        error = gs_audit_writer_recall(writer, number_at(names, i, 0) != 0, text_at(names, i, 1), text_at(names, i, 2),
-                                       number_at(names, i, 3), number_at(names, i, 4) * 1000);
+        gs_audit_writer_recall(writer, number_at(names, i, 0) != 0, text_at(names, i, 1), text_at(names, i, 2),
+                               number_at(names, i, 3), number_at(names, i, 4) * 1000);
     }
     PQclear(names);
     return error;
@@ -87,7 +87,7 @@ static int move_rows(struct gs_pg_link *link, const PGresult *rows) {
     int error = 0;
     for (int i = PQntuples(rows) - 1; i >= 0 && error == 0; i--) {
         struct gs_audit_row *row = gs_arena_alloc(&arena, sizeof *row);
-        error = row != NULL ? read_row(rows, i, row) : GS_ENOMEM;
+        error = read_row(rows, i, row);
         if (error == GS_ECORRUPT) {
             (void)snprintf(link->trouble, sizeof link->trouble,
                            "entry %s of audit_log_plain has an invalid kind or time", PQgetvalue(rows, i, 0));

@@ -10,7 +10,7 @@
 int gs_audit_postgres_is_converting(struct gs_pg_link *link, bool *ret);
 
 /* Moves the next entries in one transaction, or drops the plain table if all have moved. The progress counts entry
- * numbers, and is 0 of 0 if no conversion is under way. GS_ECORRUPT, GS_ENOMEM, and errors as gs_pg_link_command. */
+ * numbers, and is 0 of 0 if no conversion is under way. GS_ECORRUPT, and errors as gs_pg_link_command. */
 int gs_audit_postgres_convert_step(struct gs_pg_link *link, uint64_t *ret_done, uint64_t *ret_total, bool *ret_more);
 
 #endif

@@ -580,9 +580,6 @@ int gs_audit_sqlite_open(const char *url, const char *directory, struct gs_audit
 
 int gs_audit_sqlite_open_file(const char *path, struct gs_audit_engine **ret_engine, struct gs_problem *problem) {
     struct sqlite_engine *engine = calloc(1, sizeof *engine);
-    if (engine == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     engine->base.methods = &methods;
     int error = open_database(engine, path, problem);
     if (error != 0) {

@@ -116,13 +116,8 @@ static int note_entry(struct group *group, int64_t number, struct gs_slice name)
     if (subject == NULL) {
         const void *copy = gs_arena_copy(&group->arena, name.bytes, name.length);
         subject = gs_arena_alloc(&group->arena, sizeof *subject);
-        if (copy == NULL || subject == NULL) {
-            return SQLITE_NOMEM;
-        }
         *subject = (struct subject){.entry.key = gs_slice_make(copy, name.length)};
-        if (gs_table_insert(&group->subjects, &subject->entry) != 0) {
-            return SQLITE_NOMEM;
-        }
+        gs_table_insert(&group->subjects, &subject->entry);
     }
     subject->blocks |= UINT64_C(1) << (number / GS_AUDIT_BLOCK % GROUP_BLOCKS);
     return SQLITE_OK;
@@ -161,9 +156,6 @@ static int compare_rows(const void *left, const void *right) {
 static int write_group(struct gs_audit_subjects *subjects, struct group *group) {
     struct row *rows = gs_arena_alloc(&group->arena, (2 * group->subjects.count + 1) * sizeof *rows);
     size_t count = 0;
-    if (rows == NULL) {
-        return SQLITE_NOMEM;
-    }
     for (struct gs_table_entry *entry = NULL; (entry = gs_table_next(&group->subjects, entry)) != NULL;) {
         const uint64_t blocks = ((const struct subject *)entry)->blocks;
         rows[count++] = (struct row){hash_subject(entry->key), blocks};

@@ -234,17 +234,14 @@ static int know(struct gs_finder *finder, struct gs_slice key, struct known **re
         error = write_sightings(finder);
         clear_name_cache(finder);
     }
-    struct known *known = error == 0 ? malloc(sizeof *known + key.length) : NULL;
-    if (known == NULL) {
-        return error != 0 ? error : GS_ENOMEM;
+    if (error != 0) {
+        return error;
     }
+    struct known *known = malloc(sizeof *known + key.length);
     *known = (struct known){.number = number};
     memcpy(known->key, key.bytes, key.length);
     known->entry.key = gs_slice_make(known->key, key.length);
-    if (gs_table_insert(&finder->known, &known->entry) != 0) {
-        free(known);
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&finder->known, &known->entry);
     *ret_known = known;
     return 0;
 }
@@ -331,7 +328,7 @@ static int note_record(struct gs_finder *finder, uint64_t position, struct gs_sl
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
         error = error == 0 ? gs_record_peek_detached(&record, events, head.count) : error;
-        error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+        error = error == 0 ? error : GS_ECORRUPT;
     }
     if (error == 0 && head.count > 0) {
         const int64_t block[] = {(int64_t)(position / GS_FINDER_BLOCK), (int64_t)gs_hlc_ms(head.clock_first),
@@ -605,7 +602,7 @@ static int delete_after(struct gs_finder *finder, long long after) {
         "DELETE FROM blocks WHERE number > %lld; DELETE FROM doubted WHERE position > %lld",
         after, after, after - FOLLOWING, after / GENERATION, after, after, (after - FOLLOWING) / GENERATION,
         after - FOLLOWING, after / GS_FINDER_BLOCK, after);
-    const int result = sql != NULL ? sqlite3_exec(finder->db, sql, NULL, NULL, NULL) : SQLITE_NOMEM;
+    const int result = sqlite3_exec(finder->db, sql, NULL, NULL, NULL);
     sqlite3_free(sql);
     return result == SQLITE_OK ? 0 : fail(finder, result);
 }
@@ -870,13 +867,10 @@ void gs_finder_close(struct gs_finder *finder) {
 /* `path` is NULL for an index in memory. */
 static int open_index(const char *path, struct gs_finder **ret_finder, struct gs_problem *problem) {
     struct gs_finder *finder = calloc(1, sizeof *finder);
-    if (finder == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     pthread_mutex_init(&finder->lock, NULL);
     randombytes_buf(finder->known.secret, sizeof finder->known.secret);
     finder->path = path != NULL ? strdup(path) : NULL;
-    int error = path != NULL && finder->path == NULL ? GS_ENOMEM : open_database(finder);
+    int error = open_database(finder);
     if (error == GS_EIO && path != NULL) {
         (void)replace_database(finder); /* after a failure, each slice tries again */
         finder->rebuilds_until = UINT64_MAX;

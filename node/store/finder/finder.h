@@ -20,18 +20,16 @@ enum {
     GS_FINDER_SLICE = 4096 /* The number of records indexed in one step. */
 };
 
-/* Opens `finder.db` in `directory`, or an in-memory index for NULL. A database that is invalid or has
- * another format is recreated, at a later time if the disk does not allow that now.
- * Errors, which set `problem`: GS_EINVAL, GS_EIO, GS_ENOMEM. */
+/* Opens `finder.db` in `directory`, or an in-memory index for NULL. A database that is invalid or has another format is
+ * recreated, at a later time if the disk does not allow that now. Errors, which set `problem`: GS_EINVAL, GS_EIO. */
 int gs_finder_open(const char *directory, struct gs_finder **ret_finder, struct gs_problem *problem);
 /* Closes the event search index. `finder` may be NULL. */
 void gs_finder_close(struct gs_finder *finder);
 
 /* Adds up to GS_FINDER_SLICE more log records to the index, and sets `*ret_left` to the number remaining. It considers
  * only records that are already in the history index, as seen by the reader's transaction. If that transaction is older
- * than the search index, a new one replaces it. After a success, the index belongs to the reader's log.
- * Errors: GS_ESTORE (the reader is unusable), GS_EIO (from the log or the search index), GS_ECORRUPT (a damaged
- * record), GS_ENOMEM. */
+ * than the search index, a new one replaces it. After a success, the index belongs to the reader's log. Errors:
+ * GS_ESTORE (the reader is unusable), GS_EIO (from the log or the search index), GS_ECORRUPT (a damaged record). */
 int gs_finder_follow(struct gs_finder *finder, struct gs_history_reader *reader, uint64_t *ret_left);
 
 /* True from when the database is found unusable until a new one has caught up. The call never waits. */
@@ -46,7 +44,7 @@ struct gs_finder_question {
 
 /* Finds the nearest log record that may match the query, searching forward from `position`, or backward with `back`.
  * The record contains the query's actor and types, though possibly in different events, and may be in its time range.
- * Errors: GS_ENOTFOUND if there is none, GS_EINDEXING while the index is being rebuilt, GS_EIO, GS_ENOMEM. */
+ * Errors: GS_ENOTFOUND if there is none, GS_EINDEXING while the index is being rebuilt, GS_EIO. */
 int gs_finder_next(struct gs_finder *finder, const struct gs_finder_question *question, uint64_t position, bool back,
                    uint64_t *ret_position);
 

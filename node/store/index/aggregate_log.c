@@ -45,7 +45,7 @@ static int decode(struct gs_decoded_records *records, uint64_t position, struct 
     error = error != 0 ? error : gs_batch_decode(&record->head, &record->arena, &record->events);
     error = error != 0 ? error : gs_record_attach(&parts, record->events, record->head.count);
     record->position = error == 0 ? position : 0;
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 static int select_event(struct gs_aggregate_log *log, const struct gs_decoded_record *record, uint64_t number) {
@@ -116,10 +116,10 @@ int gs_aggregate_log_rebuild(struct gs_aggregate_log *log, uint64_t version, str
         error = gs_aggregate_decode(kept.state.bytes, kept.state.length, NULL, &state);
     }
     gs_buffer_close(&kept.state);
-    if (error != 0 && error != GS_EIO && error != GS_ENOMEM) { /* the log has the same information */
+    if (error != 0 && error != GS_EIO) { /* the log has the same information */
         kept.version = 0;
         state = gs_aggregate_new(NULL);
-        error = state == NULL ? GS_ENOMEM : 0;
+        error = 0;
     }
     for (uint64_t done = kept.version; error == 0 && done < version; done += PAGE) {
         struct gs_history_entry entries[PAGE];
@@ -127,7 +127,9 @@ int gs_aggregate_log_rebuild(struct gs_aggregate_log *log, uint64_t version, str
         error = list(log, done + 1, count, entries);
         for (uint32_t i = 0; error == 0 && i < count; i++) {
             error = visit(log, &entries[i]);
-            error = error != 0 ? error : gs_aggregate_apply(state, log->delta);
+            if (error == 0) {
+                gs_aggregate_apply(state, log->delta);
+            }
         }
     }
     if (error != 0) {

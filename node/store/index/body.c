@@ -35,7 +35,7 @@ static void filter(struct gs_buffer *state, bool reverts) {
     }
 }
 
-int gs_body_compress(struct gs_slice state, struct gs_buffer *out) {
+void gs_body_compress(struct gs_slice state, struct gs_buffer *out) {
     GS_ASSERT(out->length == 0);
     struct gs_buffer filtered = {0};
     struct gs_buffer room = {0};
@@ -55,17 +55,14 @@ int gs_body_compress(struct gs_slice state, struct gs_buffer *out) {
     }
     gs_buffer_close(&filtered);
     gs_buffer_close(&room);
-    return out->failed;
 }
 
-int gs_body_pad(struct gs_buffer *body, size_t length) {
+void gs_body_pad(struct gs_buffer *body, size_t length) {
     GS_ASSERT(body->length > 0 && length > body->length);
     const size_t padding = length - body->length;
-    if (gs_buffer_reserve(body, padding) != NULL) {
-        memmove(body->bytes + padding, body->bytes, length - padding);
-        memset(body->bytes, 0, padding);
-    }
-    return body->failed;
+    gs_buffer_reserve(body, padding);
+    memmove(body->bytes + padding, body->bytes, length - padding);
+    memset(body->bytes, 0, padding);
 }
 
 int gs_body_expand(struct gs_slice *body, struct gs_buffer *room) {

@@ -10,11 +10,10 @@
 
 #include <globalstate/memory.h>
 
-/* Writes the compressed body of `state` to the empty buffer `out`, which stays empty if compression does not pay.
- * Returns 0 or GS_ENOMEM. */
-int gs_body_compress(struct gs_slice state, struct gs_buffer *out);
-/* Pads a compressed body to `length` bytes, which is more than it has. Returns 0 or GS_ENOMEM. */
-int gs_body_pad(struct gs_buffer *body, size_t length);
+/* Writes the compressed body of `state` to the empty buffer `out`, which stays empty if compression does not pay. */
+void gs_body_compress(struct gs_slice state, struct gs_buffer *out);
+/* Pads a compressed body to `length` bytes, which is more than it has. */
+void gs_body_pad(struct gs_buffer *body, size_t length);
 /* Replaces the stored bytes in `*body` with the state, like gs_value_expand. Any input is safe. */
 int gs_body_expand(struct gs_slice *body, struct gs_buffer *room);
 

@@ -29,7 +29,7 @@ void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t coun
                       uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
 
 void gs_base_row_hash(uint64_t position, struct gs_slice body, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
-/* Replaces `*ret_base` with a row of log_base. Returns 0, GS_ECORRUPT, GS_EVERSION or GS_ENOMEM. */
+/* Replaces `*ret_base` with a row of log_base. Returns 0, GS_ECORRUPT or GS_EVERSION. */
 int gs_base_row_load(uint64_t position, struct gs_slice hash, struct gs_slice body, struct gs_base *ret_base);
 
 #endif

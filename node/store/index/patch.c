@@ -93,15 +93,12 @@ static int write_steps(const struct search *search, size_t limit, struct gs_buff
     if (done < state.length) {
         write_step(gs_slice_make(state.bytes + done, state.length - done), 0, 0, out);
     }
-    return out->length > limit ? GS_ETOOBIG : out->failed;
+    return out->length > limit ? GS_ETOOBIG : 0;
 }
 
 int gs_patch_make(struct gs_slice body, struct gs_slice state, size_t limit, struct gs_buffer *out) {
     struct search search = {.body = body, .state = state, .slots = body.length / BLOCK * SLOTS_PER_BLOCK + 1};
     search.offsets = calloc(search.slots, sizeof *search.offsets);
-    if (search.offsets == NULL) {
-        return GS_ENOMEM;
-    }
     for (size_t from = 0; from + BLOCK <= body.length; from += BLOCK) {
         *slot_of(&search, body.bytes + from) = (uint32_t)from;
     }
@@ -111,10 +108,9 @@ int gs_patch_make(struct gs_slice body, struct gs_slice state, size_t limit, str
     return error;
 }
 
-int gs_patch_make_identity(size_t length, struct gs_buffer *out) {
+void gs_patch_make_identity(size_t length, struct gs_buffer *out) {
     write_header(length, out);
     write_step(gs_slice_make("", 0), 0, length, out);
-    return out->failed;
 }
 
 int gs_patch_apply(struct gs_slice body, struct gs_slice patch, struct gs_buffer *out) {
@@ -138,5 +134,5 @@ int gs_patch_apply(struct gs_slice body, struct gs_slice patch, struct gs_buffer
             gs_buffer_append(out, body.bytes + from, count);
         }
     }
-    return out->failed != 0 || out->length == length ? out->failed : GS_ECORRUPT;
+    return out->length == length ? 0 : GS_ECORRUPT;
 }

@@ -16,13 +16,13 @@ bool gs_is_patch(struct gs_slice stored);
 
 /* The following functions replace the contents of `out`. */
 
-/* Writes to `out` a patch that turns the earlier encoding `body` into `state`, in linear time. Returns 0, GS_ENOMEM, or
- * GS_ETOOBIG if it finds no patch of at most `limit` bytes. */
+/* Writes to `out` a patch that turns the earlier encoding `body` into `state`, in linear time. Returns 0 or GS_ETOOBIG
+ * if it finds no patch of at most `limit` bytes. */
 int gs_patch_make(struct gs_slice body, struct gs_slice state, size_t limit, struct gs_buffer *out);
-/* Writes to `out` a patch that leaves an encoded state of `length` bytes unchanged. Returns 0 or GS_ENOMEM. */
-int gs_patch_make_identity(size_t length, struct gs_buffer *out);
+/* Writes to `out` a patch that leaves an encoded state of `length` bytes unchanged. */
+void gs_patch_make_identity(size_t length, struct gs_buffer *out);
 /* Applies `patch` to the earlier encoding `body`, and writes the resulting state to `out`. Any input is safe. Returns
- * 0, GS_ECORRUPT for a malformed patch, or GS_ENOMEM. */
+ * 0, or GS_ECORRUPT for a malformed patch. */
 int gs_patch_apply(struct gs_slice body, struct gs_slice patch, struct gs_buffer *out);
 
 #endif

@@ -70,11 +70,9 @@ struct gs_pending {
 
 static struct gs_generation *generation_new(void) {
     struct gs_generation *generation = calloc(1, sizeof *generation);
-    if (generation != NULL) {
-        generation->references = 1;
-        generation->sealed_at = UINT64_MAX;
-        randombytes_buf(generation->aggregates.secret, sizeof generation->aggregates.secret);
-    }
+    generation->references = 1;
+    generation->sealed_at = UINT64_MAX;
+    randombytes_buf(generation->aggregates.secret, sizeof generation->aggregates.secret);
     return generation;
 }
 
@@ -95,11 +93,7 @@ static void generation_release(struct gs_pending *pending, struct gs_generation 
 
 struct gs_pending *gs_pending_new(void) {
     struct gs_pending *pending = calloc(1, sizeof *pending);
-    struct gs_generation *generation = pending != NULL ? generation_new() : NULL;
-    if (generation == NULL) {
-        free(pending);
-        return NULL;
-    }
+    struct gs_generation *generation = generation_new();
     pthread_mutex_init(&pending->lock, NULL);
     pending->references = 1;
     pending->filling = generation;
@@ -175,52 +169,43 @@ static uint64_t copy_entries(const struct entry *entry, const struct gs_history_
 static struct aggregate *add_aggregate(struct gs_pending *pending, struct gs_slice key, size_t type_length) {
     struct gs_generation *filling = pending->filling;
     struct aggregate *aggregate = gs_arena_alloc(&filling->arena, sizeof *aggregate + key.length);
-    if (aggregate == NULL) {
-        return NULL;
-    }
     filling->bytes += sizeof *aggregate + key.length + sizeof(struct turn) + sizeof(void *);
     *aggregate = (struct aggregate){.type_length = (uint32_t)type_length};
     memcpy(aggregate->key, key.bytes, key.length);
     aggregate->link.key = gs_slice_make(aggregate->key, key.length);
     pthread_mutex_lock(&pending->lock);
-    int error = gs_table_insert(&filling->aggregates, &aggregate->link);
+    gs_table_insert(&filling->aggregates, &aggregate->link);
     pthread_mutex_unlock(&pending->lock);
-    return error == 0 ? aggregate : NULL;
+    return aggregate;
 }
 
-int gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
-                     struct gs_pending_row *ret_row) {
+void gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
+                      struct gs_pending_row *ret_row) {
     uint8_t bytes[KEY_BYTES_MAX];
     const struct gs_slice key = make_key(type, id, bytes);
     struct aggregate *aggregate = find(pending->filling, key);
     aggregate = aggregate != NULL ? aggregate : add_aggregate(pending, key, type.length);
-    if (aggregate == NULL || gs_array_grow(NULL, (void *)&pending->touched, pending->touched_count,
-                                           &pending->touched_capacity, 256, sizeof(struct aggregate *)) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, (void *)&pending->touched, pending->touched_count, &pending->touched_capacity, 256,
+                  sizeof(struct aggregate *));
     *ret_handle = pending->touched_count;
     pending->touched[pending->touched_count++] = aggregate;
     if (aggregate->last != NULL) {
         *ret_row = row_of(pending->filling, aggregate);
-        return 0;
+        return;
     }
     const struct aggregate *older = find(pending->sealed, key);
     *ret_row = older != NULL && older->last != NULL ? row_of(pending->sealed, older) : (struct gs_pending_row){0};
     aggregate->number = ret_row->number;
-    return 0;
 }
 
 void gs_pending_set_number(struct gs_pending *pending, uint64_t handle, uint64_t number) {
     pending->touched[handle]->number = number;
 }
 
-int gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_history_entry *entry) {
+void gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_history_entry *entry) {
     struct aggregate *aggregate = pending->touched[handle];
     struct entry *previous = aggregate->last;
     struct entry *added = gs_arena_alloc(&pending->filling->arena, sizeof *added);
-    if (added == NULL) {
-        return GS_ENOMEM;
-    }
     pending->filling->bytes += sizeof *added;
     *added = (struct entry){.previous = previous,
                             .skip = previous == NULL || previous->version % SKIP == 0 ? previous : previous->skip,
@@ -234,7 +219,6 @@ int gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_
     }
     aggregate->last = added;
     pthread_mutex_unlock(&pending->lock);
-    return 0;
 }
 
 int gs_pending_set_vector(struct gs_pending *pending, uint64_t handle, const struct gs_version_vector *vector) {
@@ -243,8 +227,7 @@ int gs_pending_set_vector(struct gs_pending *pending, uint64_t handle, const str
     uint32_t length = 0;
     gs_buffer_append(vectors, &length, sizeof length);
     gs_version_vector_write(vector, vectors);
-    if (vectors->failed != 0 || vectors->length > UINT32_MAX) {
-        vectors->failed = 0; /* the earlier bytes are intact */
+    if (vectors->length > UINT32_MAX) {
         vectors->length = at;
         return GS_ENOMEM;
     }
@@ -297,18 +280,14 @@ bool gs_pending_is_merging(const struct gs_pending *pending) {
     return pending->sealed != NULL;
 }
 
-int gs_pending_seal(struct gs_pending *pending, uint64_t indexed) {
+void gs_pending_seal(struct gs_pending *pending, uint64_t indexed) {
     struct gs_generation *next = generation_new();
-    if (next == NULL) {
-        return GS_ENOMEM;
-    }
     pthread_mutex_lock(&pending->lock);
     pending->sealed = pending->filling;
     pending->sealed->sealed_at = indexed;
     pending->filling = next;
     pending->epoch++;
     pthread_mutex_unlock(&pending->lock);
-    return 0;
 }
 
 static bool precedes(const struct gs_pending *pending, const struct turn *a, const struct turn *b) {
@@ -324,13 +303,10 @@ static void store_turn(struct gs_pending *pending, uint32_t index, struct turn t
 GS_HEAP_DEFINE(struct gs_pending, struct turn, turns, precedes, store_turn)
 
 /* A heap spreads the cost of sorting over the steps of the merge. */
-static int start_merge(struct gs_pending *pending) {
+static void start_merge(struct gs_pending *pending) {
     const struct gs_table *aggregates = &pending->sealed->aggregates;
     struct turn *turns = malloc((aggregates->count + 1) * sizeof *turns);
     uint32_t count = 0;
-    if (turns == NULL) {
-        return GS_ENOMEM;
-    }
     for (size_t bucket = 0; bucket < aggregates->bucket_count; bucket++) {
         for (const struct gs_table_entry *link = gs_table_bucket(aggregates, bucket); link != NULL; link = link->next) {
             const struct aggregate *aggregate = (const struct aggregate *)link;
@@ -343,13 +319,14 @@ static int start_merge(struct gs_pending *pending) {
     for (uint32_t at = count / 2; at-- > 0;) {
         heap_sift_down(pending, count, at, turns[at]);
     }
-    return 0;
 }
 
 int gs_pending_next_part(struct gs_pending *pending, struct gs_pending_part *ret_part) {
-    int error = pending->turns == NULL ? start_merge(pending) : 0;
-    if (error != 0 || (pending->merging == NULL && pending->turn_count == 0)) {
-        return error != 0 ? error : GS_ENOTFOUND;
+    if (pending->turns == NULL) {
+        start_merge(pending);
+    }
+    if (pending->merging == NULL && pending->turn_count == 0) {
+        return GS_ENOTFOUND;
     }
     ret_part->is_first = pending->merging == NULL;
     if (pending->merging == NULL) {

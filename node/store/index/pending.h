@@ -39,14 +39,14 @@ struct gs_pending_row {
 /* Prepares to add index entries for an aggregate. Call it at most once per aggregate in an indexing step; `ret_handle`
  * is valid until gs_pending_end_slice. If the aggregate has entries in memory, `ret_row` has its latest version and
  * vector clock, which is borrowed until the next call. Otherwise the version is 0, and the caller must read the
- * database row and pass its number to gs_pending_set_number. Returns 0 or GS_ENOMEM. */
-int gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
-                     struct gs_pending_row *ret_row);
+ * database row and pass its number to gs_pending_set_number. */
+void gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
+                      struct gs_pending_row *ret_row);
 void gs_pending_set_number(struct gs_pending *pending, uint64_t handle, uint64_t number);
-/* Adds an entry to the aggregate that `handle` identifies. Returns 0 or GS_ENOMEM. */
-int gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_history_entry *entry);
+/* Adds an entry to the aggregate that `handle` identifies. */
+void gs_pending_add(struct gs_pending *pending, uint64_t handle, const struct gs_history_entry *entry);
 /* Records the aggregate's vector clock. Call it after adding the aggregate's last entry of the current indexing step.
- * Returns 0 or GS_ENOMEM. */
+ * Returns 0, or GS_ENOMEM if the buffered vector clocks would exceed 4 GiB. */
 int gs_pending_set_vector(struct gs_pending *pending, uint64_t handle, const struct gs_version_vector *vector);
 /* Ends an indexing step, and discards its entries after the log position `indexed`. To undo a failed step, pass the
  * position at which it began. */
@@ -62,8 +62,8 @@ void gs_pending_clear(struct gs_pending *pending);
 bool gs_pending_is_full(const struct gs_pending *pending);
 bool gs_pending_is_merging(const struct gs_pending *pending);
 /* Freezes the current buffer of index entries for merging into the database, and starts a new buffer. The frozen
- * entries cover the log up to the position `indexed`. No other merge may be in progress. Returns 0 or GS_ENOMEM. */
-int gs_pending_seal(struct gs_pending *pending, uint64_t indexed);
+ * entries cover the log up to the position `indexed`. No other merge may be in progress. */
+void gs_pending_seal(struct gs_pending *pending, uint64_t indexed);
 
 /* Consecutive index entries of one aggregate, to be merged into the database. The names and the vector clock are
  * borrowed until the merge ends. */
@@ -76,8 +76,8 @@ struct gs_pending_part {
 };
 
 /* Returns the next index entries to merge into the database. Aggregates with a known row number come first, ordered by
- * number, and the others follow by name. Errors: GS_ENOTFOUND (no entries are left), GS_ENOMEM, GS_ECORRUPT (the
- * versions have a gap). */
+ * number, and the others follow by name. Errors: GS_ENOTFOUND (no entries are left), GS_ECORRUPT (the versions have a
+ * gap). */
 int gs_pending_next_part(struct gs_pending *pending, struct gs_pending_part *ret_part);
 /* Returns the log position up to which the database's index will be complete after the current merge. */
 uint64_t gs_pending_sealed_at(const struct gs_pending *pending);

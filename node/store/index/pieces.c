@@ -105,7 +105,7 @@ static int write_ahead(struct gs_store *store, struct gs_keep_state *state, void
     }
     gs_buffer_close(&state->state);
     state->state = list;
-    return error != 0 ? error : list.failed;
+    return error;
 }
 
 int gs_pieces_keep(struct gs_store *store, struct gs_keep *keep, void (*between)(void *context), void *context) {

@@ -27,29 +27,23 @@ static struct aggregate *load(struct gs_projection *projection, const struct gs_
         return found;
     }
     struct aggregate *aggregate = calloc(1, sizeof *aggregate + length);
-    if (aggregate == NULL) {
-        *ret_error = GS_ENOMEM;
-        return NULL;
-    }
     memcpy(aggregate->key, bytes, length);
     aggregate->entry.key = gs_slice_make(aggregate->key, length);
     int error = projection->sink.load(projection->sink.context, change->aggregate_type, change->aggregate_id,
                                       &aggregate->number, &aggregate->version, &aggregate->vector);
-    if (error == 0) {
-        error = gs_table_insert(&projection->aggregates, &aggregate->entry);
-    }
     if (error != 0) {
         gs_version_vector_close(&aggregate->vector);
         free(aggregate);
         *ret_error = error;
         return NULL;
     }
+    gs_table_insert(&projection->aggregates, &aggregate->entry);
     return aggregate;
 }
 
 /* Takes the change's entry off the earlier list, and sets the aggregate back if it has that version already. A damaged
  * list is ignored, because the log alone determines the entry of every aggregate that is not ahead. */
-static int follow_earlier_list(struct gs_slice *list, struct aggregate *aggregate) {
+static void follow_earlier_list(struct gs_slice *list, struct aggregate *aggregate) {
     struct gs_version_vector vector = {0};
     uint64_t version = 0;
     int error = gs_version_number_read(list, &version);
@@ -58,11 +52,10 @@ static int follow_earlier_list(struct gs_slice *list, struct aggregate *aggregat
         gs_version_vector_close(&aggregate->vector);
         aggregate->vector = vector;
         aggregate->version = version - 1;
-        return 0;
+        return;
     }
     gs_version_vector_close(&vector);
     list->length = error == 0 ? list->length : 0;
-    return error == GS_ENOMEM ? error : 0;
 }
 
 static int index_change(struct gs_projection *projection, const struct gs_event_change *change, uint32_t origin,
@@ -78,12 +71,11 @@ static int index_change(struct gs_projection *projection, const struct gs_event_
     if (aggregate == NULL) {
         return error;
     }
-    error = projection->earlier_list.length > 0 ? follow_earlier_list(&projection->earlier_list, aggregate) : 0;
-    error = error == 0 ? gs_version_vector_set(&aggregate->vector, origin, change->delta.seq) : error;
-    aggregate->changed = true;
-    if (error != 0) {
-        return error;
+    if (projection->earlier_list.length > 0) {
+        follow_earlier_list(&projection->earlier_list, aggregate);
     }
+    gs_version_vector_set(&aggregate->vector, origin, change->delta.seq);
+    aggregate->changed = true;
     entry->version = ++aggregate->version;
     gs_version_number_write(aggregate->version, list);
     gs_version_vector_write(&aggregate->vector, list);
@@ -101,7 +93,7 @@ static int index_events(struct gs_projection *projection, uint64_t position, con
             error = index_change(projection, &events[i].changes[j], origin, &entry, list);
         }
     }
-    return error != 0 ? error : list->failed;
+    return error;
 }
 
 int gs_projection_record(struct gs_projection *projection, uint64_t position, struct gs_slice bytes) {
@@ -117,7 +109,7 @@ int gs_projection_record(struct gs_projection *projection, uint64_t position, st
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
     }
-    if (error != 0 && error != GS_ENOMEM) {
+    if (error != 0) {
         error = GS_ECORRUPT;
     }
     if (error == 0) {
@@ -137,14 +129,14 @@ int gs_projection_vector(const struct gs_projection_sink *sink, struct gs_slice 
     struct gs_aggregate *aggregate = NULL;
     int error = gs_aggregate_decode_context(state.bytes, state.length, NULL, &aggregate);
     if (error != 0) {
-        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+        return GS_ECORRUPT;
     }
     const struct gs_context *context = gs_aggregate_context(aggregate);
     for (uint32_t i = 0; error == 0 && i < context->count; i++) {
         uint32_t origin = 0;
         error = sink->origin(sink->context, &context->entries[i].origin, &origin);
         if (error == 0) {
-            error = gs_version_vector_set(vector, origin, gs_context_seq(context, &context->entries[i].origin));
+            gs_version_vector_set(vector, origin, gs_context_seq(context, &context->entries[i].origin));
         }
     }
     gs_aggregate_free(aggregate);

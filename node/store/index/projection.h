@@ -35,10 +35,10 @@ struct gs_projection {
     uint32_t events;            /* indexed in this slice */
 };
 
-/* Indexes the record at `position`. GS_ECORRUPT, GS_ENOMEM, or the sink's error. */
+/* Indexes the record at `position`. GS_ECORRUPT, or the sink's error. */
 int gs_projection_record(struct gs_projection *projection, uint64_t position, struct gs_slice record);
-/* The vector clock that a state's context is, the only part of it that is read. GS_ECORRUPT (no context), GS_ENOMEM, or
- * the error of the sink, which is asked for the numbers of origins. */
+/* The vector clock that a state's context is, the only part of it that is read. GS_ECORRUPT (no context), or the error
+ * of the sink, which is asked for the numbers of origins. */
 int gs_projection_vector(const struct gs_projection_sink *sink, struct gs_slice state,
                          struct gs_version_vector *vector);
 /* Indexes an aggregate whose events are gone by its kept state: its version and its vector clock. Errors: the same. */

@@ -6,6 +6,7 @@
 #include "node/model/event_types.h"
 #include "node/model/render/event_changes.h"
 
+#include <globalstate/amounts.h>
 #include <globalstate/expiry.h>
 
 #include <sodium.h>
@@ -170,7 +171,7 @@ static int correct_silent_deletion(struct inquiry *inquiry) {
         error = check_survival(inquiry, announcement, &has_copy);
     }
     if (error == 0 && announcement == of->version - 1 && announcement > 0) {
-        error = gs_aggregate_apply(inquiry->state, &of->change->delta);
+        gs_aggregate_apply(inquiry->state, &of->change->delta);
     } else if (error == 0 || error == GS_ENOTFOUND) {
         has_copy = has_copy || error != 0;
         error = rebuild(inquiry, of->version);
@@ -214,7 +215,9 @@ static int correct_renewal(struct inquiry *inquiry) {
     struct gs_expiry expiry;
     int error = rebuild(inquiry, of->version - 1);
     const bool was_reported = error == 0 && is_reported(inquiry->state, &expiry);
-    error = error != 0 ? error : gs_aggregate_apply(inquiry->state, &of->change->delta);
+    if (error == 0) {
+        gs_aggregate_apply(inquiry->state, &of->change->delta);
+    }
     if (error != 0) {
         return error;
     }
@@ -265,10 +268,18 @@ static int write_ops(struct inquiry *inquiry, struct gs_buffer *out) {
     struct gs_buffer state = {0};
     const bool is_empty =
         inquiry->correction == GS_CORRECTION_VOID || gs_slice_is(of->event->event_type, GS_EXPIRY_ANNOUNCED_EVENT_TYPE);
-    gs_render_event_ops(of->merges, of->event, is_empty ? &none : &of->change->delta, out);
+    struct gs_arena arena = {0};
+    struct gs_delta shown = is_empty ? none : of->change->delta;
+    if (of->shows_amounts) {
+        gs_delta_show_amounts(&shown, &arena);
+    }
+    gs_render_event_ops(of->merges, of->event, &shown, out);
+    gs_arena_close(&arena);
     const bool spends = out->length > start + strlen("[]") && deletes_all(&of->change->delta) &&
                         gs_event_type_has(of->event->event_type, GS_EVENTS_SILENT);
-    const int error = inquiry->correction == GS_CORRECTION_STATE ? gs_aggregate_write_json(inquiry->state, &state) : 0;
+    if (inquiry->correction == GS_CORRECTION_STATE) {
+        gs_aggregate_write_json(inquiry->state, &state);
+    }
     if (state.length > GS_PUBLISHED_STATE_BYTES_MAX) {
         inquiry->correction = GS_CORRECTION_OMITTED;
     } else if (inquiry->correction == GS_CORRECTION_STATE) {
@@ -277,7 +288,7 @@ static int write_ops(struct inquiry *inquiry, struct gs_buffer *out) {
         append_op(out, start, NULL);
     }
     gs_buffer_close(&state);
-    return error != 0 ? error : out->failed;
+    return out->failed;
 }
 
 int gs_published_ops_write(const struct gs_published_change *change, struct gs_buffer *out,
@@ -291,7 +302,7 @@ int gs_published_ops_write(const struct gs_published_change *change, struct gs_b
                                       .newest = change->unindexed}};
     int error = change->version > 1 ? find_correction(&inquiry) : 0;
     inquiry.correction = error == 0 ? inquiry.correction : GS_CORRECTION_NONE;
-    error = error == GS_EIO || error == GS_ENOMEM ? error : write_ops(&inquiry, out);
+    error = error == GS_EIO ? error : write_ops(&inquiry, out);
     if (error == 0) {
         *ret_correction = inquiry.correction;
     }

@@ -43,6 +43,7 @@ struct gs_published_change {
     /* Only for the writer of the index, and otherwise NULL: the origins by number - 1, and the change's own entry. */
     const gs_origin *origins;
     const struct gs_unindexed *unindexed;
+    bool shows_amounts; /* each `unset` follows the increments that take its counters to 0 */
 };
 
 enum gs_correction {
@@ -54,7 +55,7 @@ enum gs_correction {
 };
 
 /* Appends the operations as a JSON array. The change must not be of an erased aggregate, unless its delta erases.
- * Returns 0, GS_EIO or GS_ENOMEM. */
+ * Returns 0 or GS_EIO. */
 int gs_published_ops_write(const struct gs_published_change *change, struct gs_buffer *out,
                            enum gs_correction *ret_correction);
 

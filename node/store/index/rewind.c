@@ -99,7 +99,7 @@ static int list_if_first(void *context, struct indexed_change *indexed) {
     gs_buffer_byte(&text, '/');
     gs_buffer_append(&text, id.bytes, id.length);
     const size_t length = text.length;
-    int error = indexed->version == 0 ? GS_ECORRUPT : text.failed;
+    int error = indexed->version == 0 ? GS_ECORRUPT : 0;
     if (error != 0 || gs_table_find(&listing->listed, gs_slice_make(text.bytes, length)) != NULL) {
         gs_buffer_close(&text);
         return error;
@@ -107,8 +107,8 @@ static int list_if_first(void *context, struct indexed_change *indexed) {
     error = undo(listing->reader, indexed);
     gs_version_vector_write(&indexed->vector, &text);
     struct gs_rewound_aggregate *aggregate = gs_arena_alloc(&listing->rewind->arena, sizeof *aggregate);
-    const uint8_t *copy = text.failed == 0 ? gs_arena_copy(&listing->rewind->arena, text.bytes, text.length) : NULL;
-    if (error == 0 && aggregate != NULL && copy != NULL) {
+    const uint8_t *copy = gs_arena_copy(&listing->rewind->arena, text.bytes, text.length);
+    if (error == 0) {
         *aggregate = (struct gs_rewound_aggregate){.entry = {.key = gs_slice_make(copy, length)},
                                                    .next = listing->rewind->aggregates,
                                                    .type = gs_slice_make(copy, type.length),
@@ -116,9 +116,7 @@ static int list_if_first(void *context, struct indexed_change *indexed) {
                                                    .version = indexed->version - 1,
                                                    .vector = gs_slice_make(copy + length, text.length - length)};
         listing->rewind->aggregates = aggregate;
-        error = gs_table_insert(&listing->listed, &aggregate->entry);
-    } else if (error == 0) {
-        error = GS_ENOMEM;
+        gs_table_insert(&listing->listed, &aggregate->entry);
     }
     gs_buffer_close(&text);
     return error;

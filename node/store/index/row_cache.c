@@ -51,15 +51,12 @@ static void insert(struct gs_row_cache *cache, const struct gs_row_slot *slot) {
     ways[way < WAYS ? way : slot->hash[HASH_BYTES - 1] % WAYS] = *slot;
 }
 
-/* Doubles the cache. Without memory, it keeps its size. */
+/* Doubles the cache. */
 static void grow(struct gs_row_cache *cache) {
     struct gs_row_slot *old = cache->slots;
     const size_t old_capacity = cache->capacity;
     const size_t capacity = old_capacity > 0 ? 2 * old_capacity : FIRST_SLOTS;
     struct gs_row_slot *slots = calloc(capacity, sizeof *slots);
-    if (slots == NULL) {
-        return;
-    }
     if (old == NULL) {
         randombytes_buf(cache->secret, sizeof cache->secret);
     }
@@ -101,7 +98,7 @@ void gs_row_cache_put(struct gs_row_cache *cache, struct gs_slice type, struct g
         earlier->row[0] = 0;
         cache->count--;
     }
-    if (bytes->failed == 0 && bytes->length + row->vector.length <= ROW_BYTES) {
+    if (bytes->length + row->vector.length <= ROW_BYTES) {
         memcpy(slot.hash, hash, HASH_BYTES);
         memcpy(slot.row, bytes->bytes, bytes->length);
         memcpy(slot.row + bytes->length, row->vector.bytes, row->vector.length);

@@ -29,7 +29,7 @@ bool gs_state_row_has_body(const struct gs_keep_state *state, size_t inline_max)
            !gs_pieces_is_list(bytes);
 }
 
-static int make_patch(const struct gs_keep_state *state, struct gs_slice old_body, struct gs_state_row *row) {
+static void make_patch(const struct gs_keep_state *state, struct gs_slice old_body, struct gs_state_row *row) {
     const struct gs_slice bytes = bytes_of(state);
     const size_t room = PATCH_BYTES - state->marks.indexed.length;
     const size_t limit = bytes.length / PATCH_FRACTION > PATCH_BYTES ? bytes.length / PATCH_FRACTION : room;
@@ -40,21 +40,19 @@ static int make_patch(const struct gs_keep_state *state, struct gs_slice old_bod
     /* A body has earlier values, which must not outlast a deletion or an erasure of the aggregate. */
     const bool may_keep = state->marks.exists && old_body.length > 0 && old_body.length <= bytes.length + limit &&
                           old_body.length < GS_KEEP_LARGE;
-    int error = may_keep ? gs_patch_make(old_body, bytes, limit, &row->patch) : GS_ETOOBIG;
+    row->keeps_body = may_keep && gs_patch_make(old_body, bytes, limit, &row->patch) == 0;
     gs_buffer_close(&expanded);
-    row->keeps_body = error == 0;
-    if (error == GS_ETOOBIG) {
-        error = gs_body_compress(bytes, &row->compressed);
+    if (!row->keeps_body) {
+        gs_body_compress(bytes, &row->compressed);
         row->new_body =
             row->compressed.length > 0 ? gs_slice_make(row->compressed.bytes, row->compressed.length) : bytes;
-        error = error != 0 ? error : gs_patch_make_identity(bytes.length, &row->patch);
+        gs_patch_make_identity(bytes.length, &row->patch);
     }
     row->stored = gs_slice_make(row->patch.bytes, row->patch.length);
-    return error;
 }
 
-int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
-                      struct gs_state_row *row) {
+void gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
+                       struct gs_state_row *row) {
     static const uint8_t unknown[GS_KEEP_HASH_SIZE];
     struct gs_keep_state hashed = *state;
     if (memcmp(state->hash, unknown, sizeof unknown) == 0 || gs_pieces_is_list(bytes_of(state))) {
@@ -63,7 +61,9 @@ int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, stru
     *row = (struct gs_state_row){.stored = bytes_of(state)};
     memcpy(row->hash, hashed.hash, sizeof row->hash);
     row->marks_size = gs_kept_marks_write(&hashed, row->marks);
-    return gs_state_row_has_body(state, inline_max) ? make_patch(state, old_body, row) : 0;
+    if (gs_state_row_has_body(state, inline_max)) {
+        make_patch(state, old_body, row);
+    }
 }
 
 void gs_state_row_close(struct gs_state_row *row) {

@@ -33,14 +33,14 @@ struct gs_state_row {
     struct gs_buffer patch; /* The encoded patch (patch.h), if the state is stored as one; owned. */
 };
 
-/* Builds the database row for a checkpointed state. `old_body` is the stored body of the replaced row, or empty.
- * Returns 0 or GS_ENOMEM. The caller closes the row in both cases. */
-int gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
-                      struct gs_state_row *row);
+/* Builds the database row for a checkpointed state. `old_body` is the stored body of the replaced row, or empty. The
+ * caller closes the row. */
+void gs_state_row_make(const struct gs_keep_state *state, size_t inline_max, struct gs_slice old_body,
+                       struct gs_state_row *row);
 void gs_state_row_close(struct gs_state_row *row);
 
 /* Replaces the contents of `out` with the state that a row's patch and stored body describe. Any input is safe. Returns
- * 0, GS_ECORRUPT or GS_ENOMEM. */
+ * 0 or GS_ECORRUPT. */
 int gs_state_row_read(struct gs_slice body, struct gs_slice patch, struct gs_buffer *out);
 
 #endif

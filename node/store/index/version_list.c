@@ -9,18 +9,15 @@ void gs_version_vector_close(struct gs_version_vector *vector) {
     *vector = (struct gs_version_vector){0};
 }
 
-int gs_version_vector_set(struct gs_version_vector *vector, uint32_t origin, uint64_t seq) {
+void gs_version_vector_set(struct gs_version_vector *vector, uint32_t origin, uint64_t seq) {
     for (uint32_t i = 0; i < vector->count; i++) {
         if (vector->pairs[i].origin == origin) {
             vector->pairs[i].seq = seq;
-            return 0;
+            return;
         }
     }
-    if (gs_array_grow(NULL, &vector->pairs, vector->count, &vector->capacity, 4, sizeof *vector->pairs) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &vector->pairs, vector->count, &vector->capacity, 4, sizeof *vector->pairs);
     vector->pairs[vector->count++] = (struct gs_version_pair){.origin = origin, .seq = seq};
-    return 0;
 }
 
 void gs_version_number_write(uint64_t number, struct gs_buffer *out) {
@@ -71,7 +68,7 @@ int gs_version_vector_read(struct gs_slice *bytes, struct gs_version_vector *ret
             error = GS_ECORRUPT;
         }
         if (error == 0) {
-            error = gs_version_vector_set(ret_vector, (uint32_t)origin, seq);
+            gs_version_vector_set(ret_vector, (uint32_t)origin, seq);
         }
     }
     return error;

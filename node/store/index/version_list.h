@@ -23,10 +23,10 @@ struct gs_version_vector {
 };
 
 void gs_version_vector_close(struct gs_version_vector *vector);
-/* The origin's last seq is now `seq`. GS_ENOMEM. */
-int gs_version_vector_set(struct gs_version_vector *vector, uint32_t origin, uint64_t seq);
+/* The origin's last seq is now `seq`. */
+void gs_version_vector_set(struct gs_version_vector *vector, uint32_t origin, uint64_t seq);
 void gs_version_vector_write(const struct gs_version_vector *vector, struct gs_buffer *out);
-/* Reads a vector off the front of `bytes`. GS_ECORRUPT, GS_ENOMEM. */
+/* Reads a vector off the front of `bytes`. GS_ECORRUPT. */
 int gs_version_vector_read(struct gs_slice *bytes, struct gs_version_vector *ret_vector);
 
 void gs_version_number_write(uint64_t number, struct gs_buffer *out);
@@ -35,8 +35,7 @@ int gs_version_number_read(struct gs_slice *bytes, uint64_t *ret_number);
 
 /* Takes so many entries off the front of a list. GS_ECORRUPT. */
 int gs_version_list_skip(struct gs_slice *list, uint32_t count);
-/* Entry number `index` of a list; `ret_vector` is replaced. GS_ECORRUPT (also when there are not so many), GS_ENOMEM.
- */
+/* Entry number `index` of a list; `ret_vector` is replaced. GS_ECORRUPT (also when there are not so many). */
 int gs_version_list_get(struct gs_slice list, uint32_t index, uint64_t *ret_version,
                         struct gs_version_vector *ret_vector);
 

@@ -16,24 +16,16 @@ void gs_base_close(struct gs_base *base) {
     *base = (struct gs_base){0};
 }
 
-int gs_base_copy(struct gs_base *to, const struct gs_base *from) {
+void gs_base_copy(struct gs_base *to, const struct gs_base *from) {
     struct gs_base copy = {.cluster = from->cluster, .position = from->position, .clock = from->clock};
-    int error = gs_vector_copy(&copy.heads, &from->heads);
-    if (error == 0 && from->floor_count > 0) {
-        copy.floors = malloc(from->floor_count * sizeof *copy.floors);
-        error = copy.floors == NULL ? GS_ENOMEM : 0;
-    }
-    if (error != 0) {
-        gs_base_close(&copy);
-        return error;
-    }
+    gs_vector_copy(&copy.heads, &from->heads);
     if (from->floor_count > 0) {
+        copy.floors = malloc(from->floor_count * sizeof *copy.floors);
         memcpy(copy.floors, from->floors, from->floor_count * sizeof *copy.floors);
         copy.floor_count = from->floor_count;
     }
     gs_base_close(to);
     *to = copy;
-    return 0;
 }
 
 static struct gs_floor *find_floor(const struct gs_base *base, const void *name, size_t length) {
@@ -53,9 +45,7 @@ uint64_t gs_base_floor(const struct gs_base *base, struct gs_slice type) {
 
 static struct gs_floor *add_floor(struct gs_base *base, const char *type, uint64_t position) {
     uint32_t capacity = base->floor_count; /* at least; the list is short, and stores no capacity */
-    if (gs_array_grow(NULL, &base->floors, base->floor_count, &capacity, 1, sizeof *base->floors) != 0) {
-        return NULL;
-    }
+    gs_array_grow(NULL, &base->floors, base->floor_count, &capacity, 1, sizeof *base->floors);
     struct gs_floor *floor = &base->floors[base->floor_count++];
     *floor = (struct gs_floor){.position = position};
     memcpy(floor->type, type, strlen(type) + 1);
@@ -70,15 +60,12 @@ int gs_base_raise_floor(struct gs_base *base, const char *type, uint64_t positio
             return GS_ETOOBIG;
         }
         floor = add_floor(base, type, gs_base_floor(base, gs_slice_make("", 0)));
-        if (floor == NULL) {
-            return GS_ENOMEM;
-        }
     }
     floor->position = position > floor->position ? position : floor->position;
     return 0;
 }
 
-int gs_base_write(const struct gs_base *base, struct gs_buffer *out) {
+void gs_base_write(const struct gs_base *base, struct gs_buffer *out) {
     gs_write_array(out, 6);
     gs_write_uint(out, BASE_VERSION);
     gs_write_bin(out, base->cluster.bytes, GS_CLUSTER_SIZE);
@@ -90,7 +77,6 @@ int gs_base_write(const struct gs_base *base, struct gs_buffer *out) {
         gs_write_str(out, base->floors[i].type, strlen(base->floors[i].type));
         gs_write_uint(out, base->floors[i].position);
     }
-    return out->failed;
 }
 
 static int read_floors(struct gs_reader *reader, struct gs_base *base) {
@@ -103,7 +89,11 @@ static int read_floors(struct gs_reader *reader, struct gs_base *base) {
         if (reader->error == 0) {
             memcpy(type, name.bytes, name.length);
             bool fits = position <= base->position && find_floor(base, type, name.length) == NULL;
-            error = !fits ? GS_ECORRUPT : add_floor(base, type, position) != NULL ? 0 : GS_ENOMEM;
+            if (!fits) {
+                error = GS_ECORRUPT;
+            } else {
+                add_floor(base, type, position);
+            }
         }
     }
     return error;
@@ -126,7 +116,7 @@ int gs_base_read(struct gs_slice bytes, struct gs_base *ret_base) {
     error = error == 0 ? gs_reader_finish(&reader) : error;
     if (error != 0) {
         gs_base_close(&base);
-        return error == GS_ENOMEM ? error : GS_ECORRUPT;
+        return GS_ECORRUPT;
     }
     *ret_base = base;
     return 0;

@@ -41,22 +41,21 @@ struct gs_base {
 };
 
 void gs_base_close(struct gs_base *base);
-/* 0 or GS_ENOMEM (then `to` is unchanged). */
-int gs_base_copy(struct gs_base *to, const struct gs_base *from);
+void gs_base_copy(struct gs_base *to, const struct gs_base *from);
 
 /* The floor of a type. */
 uint64_t gs_base_floor(const struct gs_base *base, struct gs_slice type);
 /* Raises (never lowers) the floor of a name; a type that gets one of its own begins with that of the others. 0,
- * GS_ENOMEM, GS_ETOOBIG (names, or a name). */
+ * GS_ETOOBIG (names, or a name). */
 int gs_base_raise_floor(struct gs_base *base, const char *type, uint64_t position);
 
 /* base := [1, cluster, position, clock, [origin, seq, hash, …], [type, position, …]], canonical. Reading: GS_ECORRUPT,
- * GS_EVERSION, GS_ENOMEM; `ret_base` is zero-initialised by the caller. */
-int gs_base_write(const struct gs_base *base, struct gs_buffer *out);
+ * GS_EVERSION; `ret_base` is zero-initialised by the caller. */
+void gs_base_write(const struct gs_base *base, struct gs_buffer *out);
 int gs_base_read(struct gs_slice bytes, struct gs_base *ret_base);
 
 /* Adds to `heads`, which the records that are there make, what only the base knows: origins whose last record is gone.
- * GS_ECORRUPT (a record of the same seq has another hash), GS_ENOMEM, GS_ETOOBIG. */
+ * GS_ECORRUPT (a record of the same seq has another hash), GS_ETOOBIG. */
 int gs_base_complete(const struct gs_base *base, struct gs_vector *heads);
 /* Whether records that `have` lacks are gone. */
 bool gs_base_is_behind(const struct gs_base *base, const struct gs_vector *have);

@@ -5,12 +5,10 @@
 /* No record is smaller than the fixed parts of its batch. */
 enum { RECORD_BYTES_MIN = GS_BATCH_HEAD_SIZE + GS_SIGNATURE_SIZE };
 
-static int reserve_links(struct gs_chain *chain, uint32_t count) {
-    int error = 0;
-    while (error == 0 && chain->link_capacity < count) {
-        error = gs_array_grow(NULL, &chain->links, count, &chain->link_capacity, count, sizeof *chain->links);
+static void reserve_links(struct gs_chain *chain, uint32_t count) {
+    while (chain->link_capacity < count) {
+        gs_array_grow(NULL, &chain->links, count, &chain->link_capacity, count, sizeof *chain->links);
     }
-    return error;
 }
 
 /* Reads the next record and moves its origin's head in `next`. */
@@ -46,10 +44,9 @@ int gs_chain_check(struct gs_chain *chain, struct gs_slice records, uint32_t cou
     if (count == 0 || records.length / RECORD_BYTES_MIN < count) {
         return GS_EINVAL;
     }
-    int error = reserve_links(chain, count);
-    if (error == 0) {
-        error = gs_vector_copy(&chain->next, &chain->heads);
-    }
+    reserve_links(chain, count);
+    gs_vector_copy(&chain->next, &chain->heads);
+    int error = 0;
     struct gs_reader reader;
     gs_reader_init(&reader, records.bytes, records.length);
     reader.nodes_left = UINT32_MAX; /* each record is bounded by itself */

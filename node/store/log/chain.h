@@ -28,8 +28,7 @@ struct gs_chain {
 };
 
 /* Checks `count` encoded records, one after another in `records`, and fills `links`. GS_EINVAL (there are not `count`
- * of them, or none), GS_EFORMAT, GS_EVERSION, GS_ETOOBIG (a record, or more than GS_VECTOR_MAX origins), GS_ECHAIN,
- * GS_ENOMEM. */
+ * of them, or none), GS_EFORMAT, GS_EVERSION, GS_ETOOBIG (a record, or more than GS_VECTOR_MAX origins), GS_ECHAIN. */
 int gs_chain_check(struct gs_chain *chain, struct gs_slice records, uint32_t count);
 
 /* The records of the last check are stored: they are part of `heads` from now on. */

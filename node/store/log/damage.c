@@ -25,7 +25,7 @@ void gs_damage_close(struct gs_damage *damage) {
     *damage = (struct gs_damage){0};
 }
 
-/* The origin's place in the walk, made if it is new. NULL when out of memory. */
+/* The origin's place in the walk, made if it is new. */
 static struct gs_damage_walk *walk_of(struct gs_damage *damage, const gs_origin *origin) {
     uint32_t low = 0;
     uint32_t high = damage->walk_count;
@@ -37,18 +37,15 @@ static struct gs_damage_walk *walk_of(struct gs_damage *damage, const gs_origin 
         }
         *(order < 0 ? &low : &high) = order < 0 ? middle + 1 : middle;
     }
-    if (gs_array_grow(NULL, &damage->walks, damage->walk_count, &damage->walk_capacity, 8, sizeof *damage->walks) !=
-        0) {
-        return NULL;
-    }
+    gs_array_grow(NULL, &damage->walks, damage->walk_count, &damage->walk_capacity, 8, sizeof *damage->walks);
     struct gs_damage_walk *walks = damage->walks;
     memmove(walks + low + 1, walks + low, (damage->walk_count++ - low) * sizeof *walks);
     walks[low] = (struct gs_damage_walk){.head = {.origin = *origin}};
     return &walks[low];
 }
 
-int gs_damage_begin(struct gs_damage *damage, const gs_cluster *cluster, const struct gs_trust *trust,
-                    const struct gs_vector *base, uint64_t base_position, bool thorough) {
+void gs_damage_begin(struct gs_damage *damage, const gs_cluster *cluster, const struct gs_trust *trust,
+                     const struct gs_vector *base, uint64_t base_position, bool thorough) {
     gs_damage_close(damage);
     damage->cluster = *cluster;
     damage->trust = trust;
@@ -56,13 +53,9 @@ int gs_damage_begin(struct gs_damage *damage, const gs_cluster *cluster, const s
     damage->next_position = base_position + 1;
     for (uint32_t i = 0; base != NULL && i < base->count; i++) {
         struct gs_damage_walk *walk = walk_of(damage, &base->heads[i].origin);
-        if (walk == NULL) {
-            return GS_ENOMEM;
-        }
         walk->head = base->heads[i];
         walk->position = base_position;
     }
-    return 0;
 }
 
 /* Signed by its origin, and what travels beside it is what the origin signed. */
@@ -99,28 +92,19 @@ static int add_row(struct gs_damage *damage, const struct gs_damaged_row *row) {
     if (damage->row_count >= GS_DAMAGED_MAX) {
         return GS_ETOOBIG;
     }
-    if (gs_array_grow(NULL, &damage->rows, damage->row_count, &damage->row_capacity, 8, sizeof *damage->rows) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_array_grow(NULL, &damage->rows, damage->row_count, &damage->row_capacity, 8, sizeof *damage->rows);
     damage->rows[damage->row_count++] = *row;
     return 0;
 }
 
-static int add_gap(struct gs_damage *damage, const struct gs_damage_gap *gap) {
-    if (gs_array_grow(NULL, &damage->gaps, damage->gap_count, &damage->gap_capacity, 8, sizeof *damage->gaps) != 0) {
-        return GS_ENOMEM;
-    }
+static void add_gap(struct gs_damage *damage, const struct gs_damage_gap *gap) {
+    gs_array_grow(NULL, &damage->gaps, damage->gap_count, &damage->gap_capacity, 8, sizeof *damage->gaps);
     damage->gaps[damage->gap_count++] = *gap;
-    return 0;
 }
 
 /* A sound record: where it leaves its origin's chain, and what lies between it and the one before. */
-static int follow(struct gs_damage *damage, const struct gs_batch_head *head, uint64_t position) {
+static void follow(struct gs_damage *damage, const struct gs_batch_head *head, uint64_t position) {
     struct gs_damage_walk *walk = walk_of(damage, &head->origin);
-    if (walk == NULL) {
-        return GS_ENOMEM;
-    }
-    int error = 0;
     if (head->first_seq <= walk->head.seq) {
         damage->hopeless = true; /* two sound rows with one event: this is not damage of rows */
     } else if (head->first_seq > walk->head.seq + 1) {
@@ -130,14 +114,13 @@ static int follow(struct gs_damage *damage, const struct gs_batch_head *head, ui
                                     .until_hash = head->prev_hash,
                                     .above = walk->position,
                                     .below = position};
-        error = add_gap(damage, &gap);
+        add_gap(damage, &gap);
     } else if (memcmp(&walk->head.hash, &head->prev_hash, GS_HASH_SIZE) != 0) {
         *(damage->thorough ? &damage->hopeless : &damage->suspicious) = true;
     }
     walk->head.seq = gs_batch_last_seq(head);
     walk->head.hash = head->hash;
     walk->position = position;
-    return error;
 }
 
 /* A whole record that comes next in its origin's chain: it is where it belongs. */
@@ -159,12 +142,13 @@ static int put_back(struct gs_damage *damage, const struct gs_stored_row *row, c
                                  .first_seq = head->first_seq,
                                  .last_seq = gs_batch_last_seq(head)};
     gs_buffer_append(&bad.record, row->record.bytes, row->record.length);
-    int error = bad.record.failed != 0 ? GS_ENOMEM : add_row(damage, &bad);
+    int error = add_row(damage, &bad);
     if (error != 0) {
         gs_buffer_close(&bad.record);
         return error;
     }
-    return follow(damage, head, row->position);
+    follow(damage, head, row->position);
+    return 0;
 }
 
 int gs_damage_row(struct gs_damage *damage, const struct gs_stored_row *row) {
@@ -191,7 +175,8 @@ int gs_damage_row(struct gs_damage *damage, const struct gs_stored_row *row) {
         sound = sound && is_whole;
     }
     if (sound) {
-        return follow(damage, &head, row->position);
+        follow(damage, &head, row->position);
+        return 0;
     }
     struct gs_damaged_row bad = {.position = row->position,
                                  .named = row->record.length > 0 || row->last_seq > 0,
@@ -219,34 +204,29 @@ static bool is_in_gap(const struct gs_damage *damage, const struct gs_damaged_ro
 }
 
 /* Rows behind the last sound one of their origin: as many records are wanted of it. */
-static int add_to_tail(struct gs_damage *damage, const struct gs_damaged_row *row) {
+static void add_to_tail(struct gs_damage *damage, const struct gs_damaged_row *row) {
     for (uint32_t i = 0; i < damage->gap_count; i++) {
         if (damage->gaps[i].until == 0 && gs_origin_equal(&damage->gaps[i].origin, &row->origin)) {
             damage->gaps[i].rows++;
             damage->gaps[i].hint = row->last_seq > damage->gaps[i].hint ? row->last_seq : damage->gaps[i].hint;
-            return 0;
+            return;
         }
     }
     struct gs_damage_walk *walk = walk_of(damage, &row->origin);
-    if (walk == NULL) {
-        return GS_ENOMEM;
-    }
     struct gs_damage_gap gap = {.origin = row->origin,
                                 .at = walk->head,
                                 .rows = 1,
                                 .hint = row->last_seq,
                                 .above = walk->position,
                                 .below = UINT64_MAX};
-    return add_gap(damage, &gap);
+    add_gap(damage, &gap);
 }
 
-int gs_damage_end(struct gs_damage *damage) {
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < damage->row_count; i++) {
+void gs_damage_end(struct gs_damage *damage) {
+    for (uint32_t i = 0; i < damage->row_count; i++) {
         const struct gs_damaged_row *row = &damage->rows[i];
         if (row->record.length == 0 && row->named && !is_in_gap(damage, row)) {
-            error = add_to_tail(damage, row);
+            add_to_tail(damage, row);
         }
     }
-    return error;
 }

@@ -65,18 +65,18 @@ struct gs_damage {
     uint32_t gap_count, gap_capacity;
 };
 
-/* `base`: heads before which the log has been cut off, with their hashes; NULL: it has not. 0 or GS_ENOMEM. */
-int gs_damage_begin(struct gs_damage *damage, const gs_cluster *cluster, const struct gs_trust *trust,
-                    const struct gs_vector *base, uint64_t base_position, bool thorough);
-/* The next row. 0, GS_ENOMEM, or GS_ETOOBIG (more than GS_DAMAGED_MAX). */
+/* `base`: heads before which the log has been cut off, with their hashes; NULL: it has not. */
+void gs_damage_begin(struct gs_damage *damage, const gs_cluster *cluster, const struct gs_trust *trust,
+                     const struct gs_vector *base, uint64_t base_position, bool thorough);
+/* The next row. 0 or GS_ETOOBIG (more than GS_DAMAGED_MAX). */
 int gs_damage_row(struct gs_damage *damage, const struct gs_stored_row *row);
 /* There are no more rows. */
-int gs_damage_end(struct gs_damage *damage);
+void gs_damage_end(struct gs_damage *damage);
 
 /* The first gap that is not complete, or NULL. */
 struct gs_damage_gap *gs_damage_next(struct gs_damage *damage);
-/* Records that somebody sent for it (none: there are no more): how many were taken (0: nothing that helps), GS_ENOMEM,
- * or, if what was sent is not the origin's history, GS_ESIGNATURE, GS_ECHAIN, GS_EFORMAT; then nothing was taken. */
+/* Records that somebody sent for it (none: there are no more): how many were taken (0: nothing that helps), or, if what
+ * was sent is not the origin's history, GS_ESIGNATURE, GS_ECHAIN, GS_EFORMAT; then nothing was taken. */
 int gs_damage_take(struct gs_damage *damage, struct gs_damage_gap *gap, const struct gs_slice *records, uint32_t count);
 
 /* All gaps are complete: gives every damaged row its record. 0; GS_ECORRUPT: they do not fit. */

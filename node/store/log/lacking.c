@@ -87,13 +87,7 @@ static int read_all(const struct gs_lacking_source *source, struct heap *heap, s
 
 int gs_lacking_read(const struct gs_lacking_source *source, const struct gs_vector *heads, const struct gs_vector *have,
                     size_t bytes_max, struct gs_buffer *ret_records, uint32_t *ret_count, bool *ret_more) {
-    if (ret_records->failed != 0) {
-        return ret_records->failed;
-    }
     struct heap heap = {.cursors = malloc((heads->count + 1) * sizeof *heap.cursors)};
-    if (heap.cursors == NULL) {
-        return GS_ENOMEM;
-    }
     const size_t length = ret_records->length;
     uint32_t count = 0;
     int error = open_cursors(source, heads, have, &heap);
@@ -105,7 +99,6 @@ int gs_lacking_read(const struct gs_lacking_source *source, const struct gs_vect
         *ret_more = heap.count > 0;
     } else {
         ret_records->length = length;
-        ret_records->failed = 0;
     }
     free(heap.cursors);
     return error;

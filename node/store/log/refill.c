@@ -48,19 +48,12 @@ static int check(const struct gs_damage *damage, const struct gs_damage_gap *gap
     return error;
 }
 
-static int keep(struct gs_damage_gap *gap, struct gs_slice bytes) {
-    if (gs_array_grow(NULL, &gap->records, gap->record_count, &gap->record_capacity, 8, sizeof *gap->records) != 0) {
-        return GS_ENOMEM;
-    }
+static void keep(struct gs_damage_gap *gap, struct gs_slice bytes) {
+    gs_array_grow(NULL, &gap->records, gap->record_count, &gap->record_capacity, 8, sizeof *gap->records);
     struct gs_buffer *record = &gap->records[gap->record_count];
     *record = (struct gs_buffer){0};
     gs_buffer_append(record, bytes.bytes, bytes.length);
-    if (record->failed != 0) {
-        gs_buffer_close(record);
-        return GS_ENOMEM;
-    }
     gap->record_count++;
-    return 0;
 }
 
 static void undo(struct gs_damage_gap *gap, uint32_t count, const struct gs_head *at) {
@@ -86,8 +79,8 @@ int gs_damage_take(struct gs_damage *damage, struct gs_damage_gap *gap, const st
             error = GS_ECHAIN;
         }
         error = error == 0 && gap->record_count >= GS_DAMAGED_MAX ? GS_ETOOBIG : error;
-        error = error == 0 ? keep(gap, records[i]) : error;
         if (error == 0) {
+            keep(gap, records[i]);
             gap->at = head;
             gap->complete =
                 gap->until != 0 ? head.seq == gap->until : gap->record_count >= gap->rows && head.seq >= gap->hint;

@@ -42,7 +42,6 @@ static void fail(struct coder *coder, int error) {
 
 static int close_coder(struct coder *coder) {
     for (int i = 0; i < STREAMS; i++) {
-        fail(coder, coder->out[i].failed);
         gs_buffer_close(&coder->out[i]);
     }
     gs_buffer_close(&coder->batch);
@@ -53,19 +52,13 @@ static int close_coder(struct coder *coder) {
 }
 
 static void remember(struct coder *coder, const struct known *known) {
-    if (gs_array_grow(NULL, &coder->known, coder->count, &coder->capacity, 64, sizeof *coder->known) != 0) {
-        fail(coder, GS_ENOMEM);
-    } else {
-        coder->known[coder->count++] = *known;
-    }
+    gs_array_grow(NULL, &coder->known, coder->count, &coder->capacity, 64, sizeof *coder->known);
+    coder->known[coder->count++] = *known;
 }
 
-int gs_segment_add(struct gs_segment *segment, const struct gs_log_row *row) {
-    if (gs_array_grow(NULL, &segment->rows, segment->count, &segment->capacity, 64, sizeof *segment->rows) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_segment_add(struct gs_segment *segment, const struct gs_log_row *row) {
+    gs_array_grow(NULL, &segment->rows, segment->count, &segment->capacity, 64, sizeof *segment->rows);
     segment->rows[segment->count++] = *row;
-    return 0;
 }
 
 static int compare_position(const void *position, const void *row) {
@@ -88,7 +81,7 @@ void gs_segment_close(struct gs_segment *segment) {
 
 static void append_fixed(struct gs_buffer *out, uint64_t number, int size) {
     uint8_t *to = gs_buffer_reserve(out, (size_t)size);
-    for (int i = size - 1; to != NULL && i >= 0; i--, number >>= 8) {
+    for (int i = size - 1; i >= 0; i--, number >>= 8) {
         to[i] = (uint8_t)number;
     }
 }
@@ -293,7 +286,6 @@ static int encode(const struct gs_segment *segment, uint64_t last,
         gs_buffer_append(out, stored.bytes, stored.length);
     }
     gs_buffer_append(out, coder.out[RANDOM].bytes, coder.out[RANDOM].length);
-    fail(&coder, out->failed);
     if (coder.error == 0) {
         checksum_of(gs_slice_make(out->bytes + GS_LOG_CHECKSUM_SIZE, out->length - GS_LOG_CHECKSUM_SIZE), last,
                     out->bytes);
@@ -350,7 +342,6 @@ static void restore_bytes(struct coder *coder, uint64_t length, struct gs_buffer
 static struct gs_slice take_text(struct coder *coder, uint64_t length_max) {
     coder->text.length = 0;
     restore_bytes(coder, take(coder, length_max), &coder->text);
-    fail(coder, coder->text.failed);
     return coder->error == 0 && coder->text.length > 0 ? slice_of(&coder->text) : gs_slice_make("", 0);
 }
 
@@ -427,7 +418,6 @@ static struct gs_slice take_body(struct coder *coder) {
         }
     }
     restore_bytes(coder, take(coder, GS_BATCH_BYTES_MAX), batch);
-    fail(coder, batch->failed);
     for (int i = 0; coder->error == 0 && i < 4; i++) {
         batch->bytes[GS_BATCH_HEAD_SIZE - 1 - i] = (uint8_t)((batch->length - start) >> 8 * i);
     }
@@ -458,7 +448,6 @@ static void take_record(struct coder *coder, struct gs_log_row *row) {
     gs_write_array(&coder->record, 2);
     gs_write_bin(&coder->record, coder->batch.bytes, coder->batch.length);
     gs_buffer_append(&coder->record, detached.bytes, detached.length);
-    fail(coder, coder->batch.failed != 0 ? coder->batch.failed : coder->record.failed);
     row->record = slice_of(&coder->record);
 }
 
@@ -498,7 +487,7 @@ static int decode(struct gs_slice bytes, uint64_t last, uint64_t until,
         fail(&coder, size > GS_SEGMENT_BYTES_MAX ? GS_ECORRUPT : 0);
         if (coder.error == 0) {
             row.record.bytes = gs_arena_copy(&ret_segment->arena, row.record.bytes, row.record.length);
-            fail(&coder, row.record.bytes != NULL ? gs_segment_add(ret_segment, &row) : GS_ENOMEM);
+            gs_segment_add(ret_segment, &row);
         }
     }
     const int error = close_coder(&coder);

@@ -20,19 +20,19 @@ struct gs_segment {
     struct gs_arena arena; /* has the bytes of decoded rows */
 };
 
-/* Appends a row, which continues to borrow its bytes. GS_ENOMEM. */
-int gs_segment_add(struct gs_segment *segment, const struct gs_log_row *row);
+/* Appends a row, which continues to borrow its bytes. */
+void gs_segment_add(struct gs_segment *segment, const struct gs_log_row *row);
 /* The row at `position`, or NULL. */
 struct gs_log_row *gs_segment_find(const struct gs_segment *segment, uint64_t position);
 void gs_segment_close(struct gs_segment *segment);
 
 /* These fill the empty buffer `out`. They then decode it, and compare every row with its original. GS_ECORRUPT (a row
- * differs), GS_ETOOBIG, GS_ENOMEM. */
+ * differs), GS_ETOOBIG. */
 int gs_segment_encode_records(const struct gs_segment *segment, uint64_t last, struct gs_buffer *out);
 int gs_segment_encode_lists(const struct gs_segment *segment, uint64_t last, struct gs_buffer *out);
 
 /* These replace the contents of `ret_segment`, which is empty after an error. Records after the position `until` are
- * omitted, which saves most of their cost. GS_ECORRUPT, GS_ENOMEM. */
+ * omitted, which saves most of their cost. GS_ECORRUPT. */
 int gs_segment_decode_records(struct gs_slice bytes, uint64_t last, uint64_t until, struct gs_segment *ret_segment);
 int gs_segment_decode_lists(struct gs_slice bytes, uint64_t last, struct gs_segment *ret_segment);
 

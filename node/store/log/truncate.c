@@ -95,7 +95,7 @@ static void apply_holds(struct step *step) {
     }
 }
 
-static int touch(struct step *step, uint64_t position, const struct gs_event_change *change) {
+static void touch(struct step *step, uint64_t position, const struct gs_event_change *change) {
     uint8_t bytes[KEY_BYTES_MAX];
     struct gs_slice type = change->aggregate_type;
     size_t length = type.length + 1 + change->aggregate_id.length;
@@ -105,21 +105,14 @@ static int touch(struct step *step, uint64_t position, const struct gs_event_cha
     struct touched *touched = (struct touched *)gs_table_find(&step->touched, gs_slice_make(bytes, length));
     if (touched != NULL) {
         touched->last = position;
-        return 0;
+        return;
     }
     touched = malloc(sizeof *touched + length);
-    if (touched == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(touched->key, bytes, length);
     touched->type_length = type.length;
     touched->first = touched->last = position;
     touched->entry.key = gs_slice_make(touched->key, length);
-    if (gs_table_insert(&step->touched, &touched->entry) != 0) {
-        free(touched);
-        return GS_ENOMEM;
-    }
-    return 0;
+    gs_table_insert(&step->touched, &touched->entry);
 }
 
 /* Whether the walk may pass a record. */
@@ -151,10 +144,12 @@ static int pass(struct step *step, uint64_t position, const struct gs_batch_head
     bool goes = true;
     int error = position > step->base.position ? move_base(step, position, head) : 0;
     for (uint32_t i = 0; error == 0 && i < head->count; i++) {
-        for (uint32_t j = 0; error == 0 && j < events[i].change_count; j++) {
+        for (uint32_t j = 0; j < events[i].change_count; j++) {
             const struct gs_event_change *change = &events[i].changes[j];
             const struct name *name = name_of(step, change->aggregate_type);
-            error = name->walks ? touch(step, position, change) : 0;
+            if (name->walks) {
+                touch(step, position, change);
+            }
             goes = goes && (name->walks || name->floor >= position);
             step->changes_left -= step->changes_left > 0 ? 1 : 0;
         }
@@ -183,7 +178,7 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     }
     step->records_left--;
     error = error == 0 ? gs_batch_decode(&head, &arena, &events) : error;
-    error = error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    error = error == 0 ? error : GS_ECORRUPT;
     error = error == 0 ? pass(step, position, &head, events) : error;
     gs_arena_close(&arena);
     return error;
@@ -202,10 +197,10 @@ static int limit_to_rewind_point(struct step *step) {
     struct gs_truncate_need *needs = malloc(step->touched.count * sizeof *needs);
     uint32_t count = 0;
     const struct gs_table_entry *entry = NULL;
-    while (needs != NULL && (entry = gs_table_next(&step->touched, entry)) != NULL) {
+    while ((entry = gs_table_next(&step->touched, entry)) != NULL) {
         needs[count++] = need_of(entry);
     }
-    const int error = needs != NULL ? step->engine->find_states(step->engine->context, needs, count) : GS_ENOMEM;
+    const int error = step->engine->find_states(step->engine->context, needs, count);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         entry = gs_table_next(&step->touched, entry);
         const uint64_t before = ((const struct touched *)entry)->first - 1;
@@ -261,16 +256,16 @@ static int read_within_rewind_point(struct step *step, uint64_t floor) {
     const uint32_t changes_left = step->changes_left;
     const bool more = step->more;
     struct gs_base base = {0};
-    int error = gs_base_copy(&base, &step->base);
-    error = error != 0 ? error : read_from(step, floor);
+    gs_base_copy(&base, &step->base);
+    int error = read_from(step, floor);
     error = error == 0 && step->touched.count > 0 ? limit_to_rewind_point(step) : error;
     if (error == 0 && step->limit < step->at && step->at > floor) {
         forget_walk(step);
         step->records_left = records_left;
         step->changes_left = changes_left;
         step->more = more;
-        error = gs_base_copy(&step->base, &base);
-        error = error != 0 ? error : read_from(step, floor);
+        gs_base_copy(&step->base, &base);
+        error = read_from(step, floor);
     }
     gs_base_close(&base);
     return error;
@@ -307,16 +302,14 @@ static int set_floors(struct step *step) {
 int gs_truncate_step(const struct gs_truncate_engine *engine, const struct gs_truncation *truncation,
                      struct gs_base *ret_base, struct gs_truncated *ret_truncated) {
     struct step *step = calloc(1, sizeof *step);
-    if (step == NULL) {
-        return GS_ENOMEM;
-    }
     step->engine = engine;
     step->truncation = truncation;
     step->records_left = GS_TRUNCATE_RECORDS_MAX;
     step->changes_left = GS_TRUNCATE_CHANGES_MAX;
     list_names(step);
     apply_holds(step);
-    int error = gs_base_copy(&step->base, engine->base);
+    gs_base_copy(&step->base, engine->base);
+    int error = 0;
     bool moved = false;
     for (uint32_t i = 0; error == 0 && i < step->name_count; i++) {
         struct name *name = &step->names[(truncation->turn + i) % step->name_count];
@@ -342,8 +335,8 @@ int gs_truncate_step(const struct gs_truncate_engine *engine, const struct gs_tr
     return error;
 }
 
-int gs_truncated_describe(const struct gs_base *base, struct gs_truncated *truncated) {
+void gs_truncated_describe(const struct gs_base *base, struct gs_truncated *truncated) {
     truncated->position = base->position;
     truncated->clock = base->clock;
-    return gs_vector_copy(&truncated->heads, &base->heads);
+    gs_vector_copy(&truncated->heads, &base->heads);
 }

@@ -37,10 +37,10 @@ struct gs_truncate_engine {
 
 /* `ret_base` is zero-initialised; it stays so if there was nothing to do, and is the new base else, for the caller to
  * take over once the transaction is committed. `ret_truncated->records` and `more` are set, the rest is the caller's.
- * The engine's error, GS_ECORRUPT, GS_ENOMEM. */
+ * The engine's error, GS_ECORRUPT. */
 int gs_truncate_step(const struct gs_truncate_engine *engine, const struct gs_truncation *truncation,
                      struct gs_base *ret_base, struct gs_truncated *ret_truncated);
-/* Fills in what `base`, the engine's after the step, says. 0 or GS_ENOMEM. */
-int gs_truncated_describe(const struct gs_base *base, struct gs_truncated *truncated);
+/* Fills in what `base`, the engine's after the step, says. */
+void gs_truncated_describe(const struct gs_base *base, struct gs_truncated *truncated);
 
 #endif

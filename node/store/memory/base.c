@@ -4,21 +4,15 @@
 #include <string.h>
 
 /* The records up to the base, none of which is here. */
-static int make_rows(struct gs_memory_data *data, uint64_t position) {
+static void make_rows(struct gs_memory_data *data, uint64_t position) {
     struct gs_memory_row *rows = calloc(position, sizeof *rows);
     size_t *index = calloc(position, sizeof *index);
-    if (rows == NULL || index == NULL) {
-        free(rows);
-        free(index);
-        return GS_ENOMEM;
-    }
     free(data->rows);
     free(data->index);
     data->rows = rows;
     data->index = index;
     data->capacity = (uint32_t)position;
     data->count = data->indexed = position;
-    return 0;
 }
 
 static int take_parts(struct gs_memory_data *data, uint64_t position, gs_store_part_fn next, void *context) {
@@ -26,7 +20,7 @@ static int take_parts(struct gs_memory_data *data, uint64_t position, gs_store_p
     bool complete = false;
     int error = next(context, &keep);
     for (; error == 0 && keep != NULL; error = next(context, &keep)) {
-        error = gs_memory_put_keep(data, keep);
+        gs_memory_put_keep(data, keep);
         for (uint32_t i = 0; error == 0 && i < keep->count; i++) {
             error = gs_memory_index_state(data, &keep->states[i]);
         }
@@ -58,12 +52,12 @@ int gs_memory_install(struct gs_store *store, const struct gs_base *base, gs_sto
     }
     pthread_mutex_lock(&data->lock);
     gs_memory_kept_close(data);
-    int error = gs_base_copy(&copy, base);
-    error = error == 0 ? gs_base_copy(&shown, base) : error;
-    error = error == 0 ? gs_vector_copy(&heads, &base->heads) : error;
-    error = error == 0 ? take_parts(data, base->position, next, context) : error;
-    error = error == 0 ? make_rows(data, base->position) : error;
+    gs_base_copy(&copy, base);
+    gs_base_copy(&shown, base);
+    gs_vector_copy(&heads, &base->heads);
+    int error = take_parts(data, base->position, next, context);
     if (error == 0) {
+        make_rows(data, base->position);
         data->base = copy;
         store->log_base = shown;
         data->chain.heads = heads;

@@ -32,12 +32,12 @@ static int extent(struct gs_history_reader *base, uint64_t *ret_last, uint64_t *
 }
 
 static int log_base(struct gs_history_reader *base, struct gs_base *ret_base) {
-    return gs_base_copy(ret_base, &data_of(base)->base);
+    gs_base_copy(ret_base, &data_of(base)->base);
+    return 0;
 }
 
-static int append(const void *bytes, size_t length, struct gs_buffer *out) {
+static void append(const void *bytes, size_t length, struct gs_buffer *out) {
     gs_buffer_append(out, bytes, length);
-    return out->failed;
 }
 
 static int record(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_record) {
@@ -46,7 +46,11 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
         return GS_ENOTFOUND;
     }
     const struct gs_memory_row *row = &data->rows[position - 1];
-    return row->bytes != NULL ? append(row->bytes, row->length, ret_record) : GS_ENOTFOUND;
+    if (row->bytes == NULL) {
+        return GS_ENOTFOUND;
+    }
+    append(row->bytes, row->length, ret_record);
+    return 0;
 }
 
 static int versions(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_list) {
@@ -55,7 +59,8 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
         return GS_ENOTFOUND;
     }
     const struct gs_buffer *list = &data->rows[position - 1].versions;
-    return append(list->bytes, list->length, ret_list);
+    append(list->bytes, list->length, ret_list);
+    return 0;
 }
 
 static int origin(struct gs_history_reader *base, uint32_t number, gs_origin *ret_origin) {
@@ -96,7 +101,11 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *wanted
     if (row != NULL && ret_position != NULL) {
         *ret_position = (uint64_t)(row - data->rows) + 1;
     }
-    return row != NULL ? append(row->bytes, row->length, ret_record) : GS_ENOTFOUND;
+    if (row == NULL) {
+        return GS_ENOTFOUND;
+    }
+    append(row->bytes, row->length, ret_record);
+    return 0;
 }
 
 static int state(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, uint64_t version_max,
@@ -109,7 +118,8 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     ret_state->position = found->position;
     ret_state->updated = found->updated;
     ret_state->state.length = 0;
-    return append(found->state.bytes, found->state.length, &ret_state->state);
+    append(found->state.bytes, found->state.length, &ret_state->state);
+    return 0;
 }
 
 static void close_reader(struct gs_history_reader *base) {
@@ -135,9 +145,6 @@ static const struct gs_history_methods methods = {
 
 int gs_memory_open_history(struct gs_store *store, struct gs_history_reader **ret_reader) {
     struct reader *reader = calloc(1, sizeof *reader);
-    if (reader == NULL) {
-        return GS_ENOMEM;
-    }
     reader->base.methods = &methods;
     reader->data = ((struct gs_memory_store *)store)->data;
     atomic_fetch_add(&reader->data->references, 1);

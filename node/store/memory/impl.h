@@ -76,13 +76,13 @@ int gs_memory_index_state(struct gs_memory_data *data, const struct gs_keep_stat
 int gs_memory_project(struct gs_store *store, uint32_t events_max, bool *ret_more);
 /* NULL if it has no events. */
 struct gs_memory_aggregate *gs_memory_find(const struct gs_memory_data *data, struct gs_slice type, struct gs_slice id);
-/* Takes the aggregates of `rewind` back. With the lock held. GS_ENOMEM, GS_ECORRUPT. */
+/* Takes the aggregates of `rewind` back. With the lock held. GS_ECORRUPT. */
 int gs_memory_rewind_index(struct gs_memory_data *data, const struct gs_rewind *rewind);
 void gs_memory_index_close(struct gs_memory_data *data);
 
 /* memory/keep.c */
-/* A copy of the keep becomes the newest; with the lock held. GS_ENOMEM. */
-int gs_memory_put_keep(struct gs_memory_data *data, const struct gs_keep *keep);
+/* A copy of the keep becomes the newest; with the lock held. */
+void gs_memory_put_keep(struct gs_memory_data *data, const struct gs_keep *keep);
 int gs_memory_keep(struct gs_store *store, const struct gs_keep *keep);
 int gs_memory_visit_kept(struct gs_store *store, const struct gs_kept_visitor *visitor, struct gs_problem *problem);
 int gs_memory_forget_kept(struct gs_store *store);
@@ -92,8 +92,8 @@ int gs_memory_drop_states(struct gs_memory_data *data, struct gs_slice type, str
 /* The newest state of an aggregate up to `version`, or NULL. */
 const struct gs_keep_state *gs_memory_state(const struct gs_memory_data *data, struct gs_slice type, struct gs_slice id,
                                             uint64_t version);
-/* Returns to an earlier checkpoint, as gs_rewind describes. With the lock held. GS_ENOMEM. */
-int gs_memory_rewind_kept(struct gs_memory_data *data, const struct gs_keep *checkpoint);
+/* Returns to an earlier checkpoint, as gs_rewind describes. With the lock held. */
+void gs_memory_rewind_kept(struct gs_memory_data *data, const struct gs_keep *checkpoint);
 void gs_memory_kept_close(struct gs_memory_data *data);
 
 /* memory/history.c */

@@ -22,25 +22,15 @@ struct gs_memory_aggregate *gs_memory_find(const struct gs_memory_data *data, st
     return (struct gs_memory_aggregate *)gs_table_find(&data->aggregates, make_key(type, id, bytes));
 }
 
-static int add_aggregate(struct gs_memory_data *data, struct gs_slice type, struct gs_slice id, uint64_t *ret_number) {
+static void add_aggregate(struct gs_memory_data *data, struct gs_slice type, struct gs_slice id, uint64_t *ret_number) {
     struct gs_memory_aggregate *aggregate = calloc(1, sizeof *aggregate + KEY_BYTES_MAX);
-    int error = aggregate == NULL ? GS_ENOMEM : 0;
-    if (error == 0) {
-        aggregate->entry.key = make_key(type, id, aggregate->key);
-        aggregate->number = data->aggregate_count + 1;
-        error = gs_array_grow(NULL, &data->numbered, data->aggregate_count, &data->aggregate_capacity, 8,
-                              sizeof(struct gs_memory_aggregate *));
-    }
-    if (error == 0) {
-        error = gs_table_insert(&data->aggregates, &aggregate->entry);
-    }
-    if (error != 0) {
-        free(aggregate);
-        return error;
-    }
+    aggregate->entry.key = make_key(type, id, aggregate->key);
+    aggregate->number = data->aggregate_count + 1;
+    gs_array_grow(NULL, &data->numbered, data->aggregate_count, &data->aggregate_capacity, 8,
+                  sizeof(struct gs_memory_aggregate *));
+    gs_table_insert(&data->aggregates, &aggregate->entry);
     data->numbered[data->aggregate_count++] = aggregate;
     *ret_number = aggregate->number;
-    return 0;
 }
 
 static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_t *ret_number, uint64_t *ret_version,
@@ -48,26 +38,25 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
     struct gs_memory_data *data = context;
     const struct gs_memory_aggregate *aggregate = gs_memory_find(data, type, id);
     if (aggregate == NULL) {
-        return add_aggregate(data, type, id, ret_number);
+        add_aggregate(data, type, id, ret_number);
+        return 0;
     }
-    int error = 0;
     *ret_number = aggregate->number;
     *ret_version = aggregate->version;
-    for (uint32_t i = 0; error == 0 && i < aggregate->vector.count; i++) {
-        error = gs_version_vector_set(ret_vector, aggregate->vector.pairs[i].origin, aggregate->vector.pairs[i].seq);
+    for (uint32_t i = 0; i < aggregate->vector.count; i++) {
+        gs_version_vector_set(ret_vector, aggregate->vector.pairs[i].origin, aggregate->vector.pairs[i].seq);
     }
-    return error;
+    return 0;
 }
 
 static int store(void *context, uint64_t number, uint64_t version, const struct gs_version_vector *vector) {
     struct gs_memory_data *data = context;
     struct gs_memory_aggregate *aggregate = data->numbered[number - 1];
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < vector->count; i++) {
-        error = gs_version_vector_set(&aggregate->vector, vector->pairs[i].origin, vector->pairs[i].seq);
+    for (uint32_t i = 0; i < vector->count; i++) {
+        gs_version_vector_set(&aggregate->vector, vector->pairs[i].origin, vector->pairs[i].seq);
     }
     aggregate->version = version;
-    return error;
+    return 0;
 }
 
 static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_number) {
@@ -77,9 +66,7 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
         at++;
     }
     if (at == data->origin_count) {
-        if (gs_array_grow(NULL, &data->origins, at, &data->origin_capacity, 8, sizeof *data->origins) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &data->origins, at, &data->origin_capacity, 8, sizeof *data->origins);
         data->origins[data->origin_count++] = *origin;
     }
     *ret_number = at + 1;
@@ -89,12 +76,9 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
 static int add_event(void *context, uint64_t number, const struct gs_history_entry *entry) {
     struct gs_memory_data *data = context;
     struct gs_memory_aggregate *aggregate = data->numbered[number - 1];
-    int error =
-        gs_array_grow(NULL, &aggregate->entries, aggregate->count, &aggregate->capacity, 8, sizeof *aggregate->entries);
-    if (error == 0) {
-        aggregate->entries[aggregate->count++] = *entry;
-    }
-    return error;
+    gs_array_grow(NULL, &aggregate->entries, aggregate->count, &aggregate->capacity, 8, sizeof *aggregate->entries);
+    aggregate->entries[aggregate->count++] = *entry;
+    return 0;
 }
 
 static int add_versions(void *context, uint64_t position, struct gs_slice list) {
@@ -102,7 +86,7 @@ static int add_versions(void *context, uint64_t position, struct gs_slice list) 
     struct gs_buffer *versions = &data->rows[position - 1].versions;
     versions->length = 0;
     gs_buffer_append(versions, list.bytes, list.length);
-    return versions->failed;
+    return 0;
 }
 
 /* A slice is one record: what fails leaves the ones before it indexed. A record that was indexed in part before memory

@@ -9,32 +9,25 @@ struct gs_memory_kept {
     struct gs_keep keep; /* a copy */
 };
 
-static int copy_buffer(const struct gs_buffer *from, struct gs_buffer *to) {
+static void copy_buffer(const struct gs_buffer *from, struct gs_buffer *to) {
     gs_buffer_append(to, from->bytes, from->length);
-    return to->failed;
 }
 
-static int copy_marks(struct gs_arena *arena, const struct gs_keep_marks *from, struct gs_keep_marks *to) {
+static void copy_marks(struct gs_arena *arena, const struct gs_keep_marks *from, struct gs_keep_marks *to) {
     const void *indexed =
         from->indexed.length > 0 ? gs_arena_copy(arena, from->indexed.bytes, from->indexed.length) : "";
-    if (indexed == NULL) {
-        return GS_ENOMEM;
-    }
     *to = *from;
     to->indexed.bytes = indexed;
-    return 0;
 }
 
-static int copy_state(struct gs_arena *arena, const struct gs_keep_state *from, struct gs_keep_state *to) {
+static void copy_state(struct gs_arena *arena, const struct gs_keep_state *from, struct gs_keep_state *to) {
     *to = *from;
     to->state = (struct gs_buffer){0};
     to->type = gs_slice_make(gs_arena_copy(arena, from->type.bytes, from->type.length), from->type.length);
     to->id = gs_slice_make(gs_arena_copy(arena, from->id.bytes, from->id.length), from->id.length);
-    int error = to->type.bytes == NULL || to->id.bytes == NULL ? GS_ENOMEM : copy_buffer(&from->state, &to->state);
-    if (error == 0) {
-        gs_keep_state_hash(to);
-    }
-    return error != 0 ? error : copy_marks(arena, &from->marks, &to->marks);
+    copy_buffer(&from->state, &to->state);
+    gs_keep_state_hash(to);
+    copy_marks(arena, &from->marks, &to->marks);
 }
 
 static void kept_free(struct gs_memory_kept *kept) {
@@ -50,62 +43,57 @@ static void kept_free(struct gs_memory_kept *kept) {
     free(kept);
 }
 
-static int copy_keep(const struct gs_keep *from, struct gs_keep *to) {
+static void copy_keep(const struct gs_keep *from, struct gs_keep *to) {
     to->low = from->low;
     to->position = from->position;
     to->states = gs_arena_alloc(&to->arena, from->count * sizeof *to->states + 1);
-    int error = to->states == NULL ? GS_ENOMEM : copy_buffer(&from->core, &to->core);
-    for (uint32_t i = 0; error == 0 && i < from->count; i++) {
-        error = copy_state(&to->arena, &from->states[i], &to->states[i]);
+    copy_buffer(&from->core, &to->core);
+    for (uint32_t i = 0; i < from->count; i++) {
+        copy_state(&to->arena, &from->states[i], &to->states[i]);
         to->count++;
     }
-    for (int i = 0; error == 0 && i < GS_KEEP_JOURNALS; i++) {
+    for (int i = 0; i < GS_KEEP_JOURNALS; i++) {
         to->journals[i] = from->journals[i];
         to->journals[i].entries = (struct gs_buffer){0};
-        error = copy_buffer(&from->journals[i].entries, &to->journals[i].entries);
+        copy_buffer(&from->journals[i].entries, &to->journals[i].entries);
     }
-    return error != 0 ? error : copy_buffer(&from->rewind_point, &to->rewind_point);
+    copy_buffer(&from->rewind_point, &to->rewind_point);
 }
 
-int gs_memory_put_keep(struct gs_memory_data *data, const struct gs_keep *keep) {
+void gs_memory_put_keep(struct gs_memory_data *data, const struct gs_keep *keep) {
     struct gs_memory_kept *kept = calloc(1, sizeof *kept);
-    if (kept == NULL) {
-        return GS_ENOMEM;
-    }
-    int error = copy_keep(keep, &kept->keep);
-    if (error != 0) {
-        kept_free(kept);
-        return error;
-    }
+    copy_keep(keep, &kept->keep);
     kept->older = data->kept;
     data->kept = kept;
-    return 0;
 }
 
 static bool is_of(const struct gs_keep_state *state, struct gs_slice type, struct gs_slice id) {
     return gs_slice_compare(state->type, type) == 0 && gs_slice_compare(state->id, id) == 0;
 }
 
-static int renew_marks(struct gs_memory_data *data, const struct gs_keep_state *renewed) {
-    int error = 0;
-    for (struct gs_memory_kept *kept = data->kept; error == 0 && kept != NULL; kept = kept->older) {
-        for (uint32_t i = 0; error == 0 && i < kept->keep.count; i++) {
+static void renew_marks(struct gs_memory_data *data, const struct gs_keep_state *renewed) {
+    for (struct gs_memory_kept *kept = data->kept; kept != NULL; kept = kept->older) {
+        for (uint32_t i = 0; i < kept->keep.count; i++) {
             struct gs_keep_state *state = &kept->keep.states[i];
             if (is_of(state, renewed->type, renewed->id) &&
                 memcmp(state->hash, renewed->hash, sizeof state->hash) == 0) {
-                error = copy_marks(&kept->keep.arena, &renewed->marks, &state->marks);
+                copy_marks(&kept->keep.arena, &renewed->marks, &state->marks);
             }
         }
     }
-    return error;
 }
 
 int gs_memory_keep(struct gs_store *store, const struct gs_keep *keep) {
     struct gs_memory_data *data = ((struct gs_memory_store *)store)->data;
     pthread_mutex_lock(&data->lock);
-    int error = keep->position > data->count ? GS_ESTORE : gs_memory_put_keep(data, keep);
+    int error = 0;
+    if (keep->position > data->count) {
+        error = GS_ESTORE;
+    } else {
+        gs_memory_put_keep(data, keep);
+    }
     for (uint32_t i = 0; error == 0 && i < keep->renewed_count; i++) {
-        error = renew_marks(data, &keep->renewed[i]);
+        renew_marks(data, &keep->renewed[i]);
     }
     pthread_mutex_unlock(&data->lock);
     return error != 0 ? GS_ESTORE : 0;
@@ -154,7 +142,7 @@ int gs_memory_drop_states(struct gs_memory_data *data, struct gs_slice type, str
     return oldest != UINT64_MAX ? 0 : GS_ECORRUPT;
 }
 
-int gs_memory_rewind_kept(struct gs_memory_data *data, const struct gs_keep *checkpoint) {
+void gs_memory_rewind_kept(struct gs_memory_data *data, const struct gs_keep *checkpoint) {
     for (struct gs_memory_kept *kept = data->kept; kept != NULL; kept = kept->older) {
         struct gs_keep *keep = &kept->keep;
         uint32_t count = 0;
@@ -172,7 +160,7 @@ int gs_memory_rewind_kept(struct gs_memory_data *data, const struct gs_keep *che
             }
         }
     }
-    return gs_memory_put_keep(data, checkpoint);
+    gs_memory_put_keep(data, checkpoint);
 }
 
 static int visit_rewind_point(const struct gs_memory_kept *kept, const struct gs_kept_visitor *visitor) {

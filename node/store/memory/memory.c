@@ -40,22 +40,16 @@ const struct gs_memory_row *gs_memory_find_row(const struct gs_memory_data *memo
     return gs_origin_equal(&row->origin, origin) ? row : NULL;
 }
 
-static int reserve_rows(struct gs_memory_data *memory, size_t count) {
+static void reserve_rows(struct gs_memory_data *memory, size_t count) {
     while (memory->capacity < memory->count + count) {
         uint32_t capacity = memory->capacity;
-        if (gs_array_grow(NULL, &memory->rows, capacity, &capacity, 1, sizeof *memory->rows) != 0 ||
-            gs_array_grow(NULL, &memory->index, capacity, &memory->capacity, 1, sizeof *memory->index) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &memory->rows, capacity, &capacity, 1, sizeof *memory->rows);
+        gs_array_grow(NULL, &memory->index, capacity, &memory->capacity, 1, sizeof *memory->index);
     }
-    return 0;
 }
 
-static int copy_link(const struct gs_chain_link *link, struct gs_memory_row *ret_row) {
+static void copy_link(const struct gs_chain_link *link, struct gs_memory_row *ret_row) {
     uint8_t *bytes = malloc(link->record.length);
-    if (bytes == NULL) {
-        return GS_ENOMEM;
-    }
     memcpy(bytes, link->record.bytes, link->record.length);
     *ret_row = (struct gs_memory_row){
         .origin = link->origin,
@@ -64,7 +58,6 @@ static int copy_link(const struct gs_chain_link *link, struct gs_memory_row *ret
         .bytes = bytes,
         .length = link->record.length,
     };
-    return 0;
 }
 
 static void index_row(struct gs_memory_data *memory) {
@@ -79,19 +72,12 @@ static void index_row(struct gs_memory_data *memory) {
 static int append_locked(struct gs_memory_data *memory, struct gs_slice records, uint32_t count) {
     int error = gs_chain_check(&memory->chain, records, count);
     if (error != 0) {
-        return error == GS_ENOMEM ? GS_ESTORE : error;
+        return error;
     }
-    if (reserve_rows(memory, count) != 0) {
-        return GS_ESTORE;
-    }
+    reserve_rows(memory, count);
     struct gs_memory_row *rows = &memory->rows[memory->count];
     for (uint32_t i = 0; i < count; i++) {
-        if (copy_link(&memory->chain.links[i], &rows[i]) != 0) {
-            while (i-- > 0) {
-                free(rows[i].bytes);
-            }
-            return GS_ESTORE;
-        }
+        copy_link(&memory->chain.links[i], &rows[i]);
     }
     for (uint32_t i = 0; i < count; i++) {
         index_row(memory);
@@ -139,7 +125,8 @@ static void forget_after(struct gs_memory_data *memory, uint64_t after) {
 }
 
 static int load_heads(struct gs_memory_data *memory) {
-    int error = gs_vector_copy(&memory->chain.heads, &memory->base.heads);
+    gs_vector_copy(&memory->chain.heads, &memory->base.heads);
+    int error = 0;
     for (size_t i = memory->base.position; error == 0 && i < memory->count; i++) {
         struct gs_record record;
         struct gs_batch_head batch;
@@ -172,7 +159,9 @@ static int memory_rewind(struct gs_store *store, const struct gs_rewind *rewind)
     pthread_mutex_lock(&memory->lock);
     remove_after(memory, rewind->after);
     int error = gs_memory_rewind_index(memory, rewind);
-    error = error == 0 && rewind->checkpoint != NULL ? gs_memory_rewind_kept(memory, rewind->checkpoint) : error;
+    if (error == 0 && rewind->checkpoint != NULL) {
+        gs_memory_rewind_kept(memory, rewind->checkpoint);
+    }
     error = error != 0 ? error : load_heads(memory);
     error = error == 0 && rewind->count > 0 ? append_locked(memory, rewind->kept, rewind->count) : error;
     pthread_mutex_unlock(&memory->lock);
@@ -198,9 +187,8 @@ static int memory_replay(struct gs_store *store, gs_store_record_fn visit, void 
     return memory_replay_after(store, 0, visit, context);
 }
 
-static int append_bytes(const struct gs_memory_row *row, struct gs_buffer *ret_record) {
+static void append_bytes(const struct gs_memory_row *row, struct gs_buffer *ret_record) {
     gs_buffer_append(ret_record, row->bytes, row->length);
-    return ret_record->failed;
 }
 
 static int lacking_find(void *context, const gs_origin *origin, uint64_t seq, struct gs_lacking_place *ret_place) {
@@ -220,7 +208,8 @@ static int lacking_read(void *context, const gs_origin *origin, const struct gs_
                         struct gs_buffer *ret_record) {
     const struct gs_memory_data *memory = context;
     (void)origin;
-    return append_bytes(&memory->rows[place->position - 1], ret_record);
+    append_bytes(&memory->rows[place->position - 1], ret_record);
+    return 0;
 }
 
 static int memory_read_lacking(struct gs_store *store, const struct gs_vector *have, size_t bytes_max,
@@ -236,7 +225,11 @@ static int memory_read_lacking(struct gs_store *store, const struct gs_vector *h
 static int memory_read_event(struct gs_store *store, const gs_origin *origin, uint64_t seq,
                              struct gs_buffer *ret_record) {
     const struct gs_memory_row *row = seq > 0 ? gs_memory_find_row(data_of(store), origin, seq - 1) : NULL;
-    return row != NULL && row->first_seq <= seq ? append_bytes(row, ret_record) : GS_ENOTFOUND;
+    if (row == NULL || row->first_seq > seq) {
+        return GS_ENOTFOUND;
+    }
+    append_bytes(row, ret_record);
+    return 0;
 }
 
 static int memory_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
@@ -252,9 +245,6 @@ static int memory_rewrite(struct gs_store *store, uint64_t position, struct gs_s
         return GS_EINVAL;
     }
     uint8_t *bytes = malloc(record.length);
-    if (bytes == NULL) {
-        return GS_ESTORE;
-    }
     memcpy(bytes, record.bytes, record.length);
     pthread_mutex_lock(&memory->lock);
     free(row->bytes);
@@ -320,11 +310,6 @@ int gs_memory_open(const char *rest, struct gs_store **ret_store, struct gs_prob
     }
     struct gs_memory_store *store = calloc(1, sizeof *store);
     struct gs_memory_data *memory = calloc(1, sizeof *memory);
-    if (store == NULL || memory == NULL) {
-        free(store);
-        free(memory);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "memory: not enough memory to open the store");
-    }
     pthread_mutex_init(&memory->lock, NULL);
     atomic_init(&memory->references, 1);
     store->base.methods = &memory_methods;

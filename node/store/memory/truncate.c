@@ -67,10 +67,10 @@ static int drop(void *context, uint64_t position) {
 
 static int set_base(void *context, const struct gs_base *base) {
     struct gs_memory_data *data = context;
-    return gs_base_copy(&data->base, base);
+    gs_base_copy(&data->base, base);
+    return 0;
 }
 
-/* Not all or nothing when memory runs out half way: a log in memory is lost with its process anyway. */
 int gs_memory_truncate(struct gs_store *store, const struct gs_truncation *truncation,
                        struct gs_truncated *ret_truncated) {
     struct gs_memory_data *data = ((struct gs_memory_store *)store)->data;
@@ -92,5 +92,8 @@ int gs_memory_truncate(struct gs_store *store, const struct gs_truncation *trunc
         gs_base_close(&store->log_base);
         store->log_base = base;
     }
-    return error == 0 ? gs_truncated_describe(&store->log_base, ret_truncated) : error;
+    if (error == 0) {
+        gs_truncated_describe(&store->log_base, ret_truncated);
+    }
+    return error;
 }

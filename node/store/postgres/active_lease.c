@@ -361,14 +361,9 @@ static const struct gs_lease_store_methods methods = {
     .close = close_lease,
 };
 
-int gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store) {
+void gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store) {
     struct postgres_lease *lease = calloc(1, sizeof *lease);
     char *copy = strdup(url);
-    if (lease == NULL || copy == NULL) {
-        free(lease);
-        free(copy);
-        return GS_ENOMEM;
-    }
     lease->base.methods = &methods;
     lease->link.wait_ms = RESPONSE_MS;
     lease->url = copy;
@@ -376,5 +371,4 @@ int gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, stru
     lease->lease_ms = lease_ms;
     gs_pg_fence.id = id;
     *ret_store = &lease->base;
-    return 0;
 }

@@ -1,36 +1,62 @@
+#include "node/store/postgres/append.h"
 #include "node/store/failpoint.h"
+#include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/notes.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
-/* The inserts of one commit, behind each other; the Sync at the end makes them one transaction. */
+enum { INSERT_BYTES = 1 << 20 /* further records go into another statement */ };
+
+void gs_pg_log_rows_add(struct gs_pg_log_rows *rows, const struct gs_log_row *row) {
+    uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
+    gs_log_row_checksum(row, checksum);
+    gs_pg_put_int8(&rows->columns[0], row->position);
+    gs_pg_put_bytes(&rows->columns[1], gs_slice_make(row->origin.bytes, GS_ORIGIN_SIZE));
+    gs_pg_put_int8(&rows->columns[2], row->first_seq);
+    gs_pg_put_int8(&rows->columns[3], row->last_seq);
+    gs_pg_put_bytes(&rows->columns[4], gs_slice_make(checksum, sizeof checksum));
+    gs_pg_put_bytes(&rows->columns[5], row->record);
+    rows->count++;
+}
+
+void gs_pg_log_rows_bind(const struct gs_postgres *postgres, struct gs_pg_log_rows *rows) {
+    static const uint32_t types[] = {GS_PG_OID_INT8, GS_PG_OID_BYTEA, GS_PG_OID_INT8,
+                                     GS_PG_OID_INT8, GS_PG_OID_BYTEA, GS_PG_OID_BYTEA};
+    for (size_t i = 0; i < GS_PG_LOG_COLUMNS; i++) {
+        gs_pg_add_array(&rows->parameters, &rows->columns[i], rows->count, types[i]);
+    }
+    gs_pg_add_number(&rows->parameters, postgres->epoch);
+    gs_pg_add_number(&rows->parameters, (uint64_t)postgres->backend_pid);
+    gs_pg_add_number(&rows->parameters, postgres->lease_xmin);
+}
+
+void gs_pg_log_rows_close(struct gs_pg_log_rows *rows) {
+    for (size_t i = 0; i < GS_PG_LOG_COLUMNS; i++) {
+        gs_buffer_close(&rows->columns[i]);
+    }
+}
+
+/* The Sync at the end makes the notes and the inserts one transaction. */
 static int send_commit(struct gs_postgres *postgres) {
     struct gs_pg_link *link = &postgres->link;
     int error = 0;
-    for (uint32_t i = 0; i < postgres->chain.link_count && error == 0; i++) {
-        const struct gs_chain_link *entry = &postgres->chain.links[i];
-        const struct gs_log_row row = {
-            .position = postgres->next_position + i,
-            .origin = entry->origin,
-            .first_seq = entry->first_seq,
-            .last_seq = entry->last_seq,
-            .record = entry->record,
-        };
-        struct gs_pg_parameters parameters = {.count = 0};
-        uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
-        gs_log_row_checksum(&row, checksum);
-        gs_pg_add_number(&parameters, row.position);
-        gs_pg_add_bytes(&parameters, row.origin.bytes, GS_ORIGIN_SIZE);
-        gs_pg_add_number(&parameters, row.first_seq);
-        gs_pg_add_number(&parameters, row.last_seq);
-        gs_pg_add_bytes(&parameters, checksum, sizeof checksum);
-        gs_pg_add_bytes(&parameters, row.record.bytes, row.record.length);
-        gs_pg_add_number(&parameters, postgres->epoch);
-        gs_pg_add_number(&parameters, (uint64_t)postgres->backend_pid);
-        gs_pg_add_number(&parameters, postgres->lease_xmin);
-        error = gs_pg_link_send(link, "append", &parameters);
+    for (uint32_t i = 0; i < postgres->chain.link_count && error == 0;) {
+        struct gs_pg_log_rows rows = {};
+        for (size_t bytes = 0; i < postgres->chain.link_count && bytes < INSERT_BYTES; i++) {
+            const struct gs_chain_link *entry = &postgres->chain.links[i];
+            gs_pg_log_rows_add(&rows, &(struct gs_log_row){.position = postgres->next_position + i,
+                                                           .origin = entry->origin,
+                                                           .first_seq = entry->first_seq,
+                                                           .last_seq = entry->last_seq,
+                                                           .record = entry->record});
+            bytes += entry->record.length;
+        }
+        gs_pg_log_rows_bind(postgres, &rows);
+        error = gs_pg_link_send(link, "append", &rows.parameters);
+        gs_pg_log_rows_close(&rows);
     }
     GS_FAILPOINT_IF(postgres->chain.link_count > 0, "commit.before");
     if (error == 0 && PQpipelineSync(link->conn) == 0) {
@@ -51,7 +77,7 @@ static int overtaken(struct gs_pg_link *link) {
 static int look_at(struct gs_pg_link *link, const PGresult *result, uint32_t *inserted) {
     switch (PQresultStatus(result)) {
     case PGRES_COMMAND_OK:
-        *inserted += strcmp(PQcmdTuples((PGresult *)result), "1") == 0 ? 1 : 0;
+        *inserted += (uint32_t)strtoul(PQcmdTuples((PGresult *)result), NULL, 10);
         return 0;
     case PGRES_PIPELINE_ABORTED:
         return 0; /* an error came before it */
@@ -144,7 +170,7 @@ int gs_postgres_commit(struct gs_store *store, struct gs_slice records, uint32_t
     postgres->chain.link_count = 0;
     int error = has_records ? gs_chain_check(&postgres->chain, records, count) : 0;
     if (error != 0) {
-        return error == GS_ENOMEM ? GS_ESTORE : error;
+        return error;
     }
     gs_pg_lease_watch(postgres);
     for (int attempt = 0; attempt < 2; attempt++) {

@@ -1,4 +1,5 @@
-/* Removes erased data from the copies of the log that releases up to 0.8 have set aside. They have only the log. */
+/* This code exists only for old data: it reads the copies of the log that releases up to 0.8 have set aside, and
+ * runs during each erasure to remove the erased data from them. They have only the log. */
 #include "node/store/engines.h"
 #include "node/store/postgres/impl.h"
 
@@ -56,7 +57,7 @@ static int strip_row(struct gs_pg_link *link, const PGresult *rows, int index, c
     int error = gs_pg_row_load(rows, index, &row);
     error = error != 0 ? error : removal->strip(removal->context, row.record, &stripped);
     const bool changed = error == 0 && stripped.length > 0;
-    error = error == GS_ENOMEM ? error : 0;
+    error = 0; /* a damaged row is skipped */
     if (changed) {
         struct gs_pg_parameters parameters = {.count = 0};
         uint8_t checksum[GS_LOG_CHECKSUM_SIZE];

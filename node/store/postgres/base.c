@@ -24,14 +24,12 @@ int gs_pg_write_base(struct gs_pg_link *link, const struct gs_base *base) {
     struct gs_buffer bytes = {0};
     PGresult *result = NULL;
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    int error = gs_base_write(base, &bytes);
-    if (error == 0) {
-        gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
-        gs_pg_add_number(&parameters, base->position);
-        gs_pg_add_bytes(&parameters, hash, sizeof hash);
-        gs_pg_add_bytes(&parameters, bytes.bytes, bytes.length);
-        error = gs_pg_link_run(link, "set_base", &parameters, &result);
-    }
+    gs_base_write(base, &bytes);
+    gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
+    gs_pg_add_number(&parameters, base->position);
+    gs_pg_add_bytes(&parameters, hash, sizeof hash);
+    gs_pg_add_bytes(&parameters, bytes.bytes, bytes.length);
+    int error = gs_pg_link_run(link, "set_base", &parameters, &result);
     PQclear(result);
     gs_buffer_close(&bytes);
     return error;
@@ -64,9 +62,7 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
         at++;
     }
     if (at == seeding->origin_count) {
-        if (gs_array_grow(NULL, &seeding->origins, at, &seeding->origin_capacity, 8, sizeof *seeding->origins) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &seeding->origins, at, &seeding->origin_capacity, 8, sizeof *seeding->origins);
         seeding->origins[seeding->origin_count++] = *origin;
     }
     *ret_number = at + 1;
@@ -83,9 +79,8 @@ static int store_row(void *context, uint64_t number, uint64_t version, const str
     gs_pg_put_text(&seeding->rows, seeding->state->id);
     gs_pg_put_int8(&seeding->rows, version);
     gs_pg_put_bytes(&seeding->rows, gs_slice_make(bytes.bytes, bytes.length));
-    int error = bytes.failed != 0 ? bytes.failed : seeding->rows.failed;
     gs_buffer_close(&bytes);
-    return error;
+    return 0;
 }
 
 static int write_part(struct gs_pg_link *link, struct seeding *seeding, const struct gs_keep *keep) {
@@ -127,8 +122,7 @@ static int write_origins(struct gs_pg_link *link, const struct seeding *seeding)
         gs_pg_put_int4(&rows, i + 1);
         gs_pg_put_bytes(&rows, gs_slice_make(seeding->origins[i].bytes, GS_ORIGIN_SIZE));
     }
-    int error = rows.failed != 0 ? rows.failed
-                                 : gs_pg_copy(link, "COPY origins (number, origin) FROM STDIN (FORMAT binary)", &rows);
+    int error = gs_pg_copy(link, "COPY origins (number, origin) FROM STDIN (FORMAT binary)", &rows);
     gs_buffer_close(&rows);
     return error;
 }
@@ -157,8 +151,10 @@ int gs_postgres_install(struct gs_store *store, const struct gs_base *base, gs_s
     if (error == 0 && (postgres->next_position != 1 || base->position == 0)) {
         error = GS_EINVAL;
     }
-    error = error == 0 ? gs_base_copy(&copy, base) : error;
-    error = error == 0 ? gs_vector_copy(&heads, &base->heads) : error;
+    if (error == 0) {
+        gs_base_copy(&copy, base);
+        gs_vector_copy(&heads, &base->heads);
+    }
     error = error == 0 ? write_all(&postgres->link, base, next, context) : error;
     if (error == 0) {
         error = gs_pg_link_command(&postgres->link, "COMMIT");

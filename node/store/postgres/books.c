@@ -94,17 +94,14 @@ static int connect(struct pg_books *books) {
 }
 
 /* The row's bytes as a parameter: text as it is, lists as jsonb. */
-static int add_bytes(const struct row *row, struct gs_pg_parameters *parameters, struct gs_buffer *json) {
+static void add_bytes(const struct row *row, struct gs_pg_parameters *parameters, struct gs_buffer *json) {
     enum { LENGTH = 4 };
     if (row->book == GS_BOOK_JOBS || row->book == GS_BOOK_NO_CONFLICTS) {
         gs_pg_add_bytes(parameters, row->bytes.bytes, row->bytes.length);
-        return 0;
+        return;
     }
     gs_pg_put_json(json, gs_slice_make(row->bytes.bytes, row->bytes.length));
-    if (json->failed == 0) {
-        gs_pg_add_bytes(parameters, json->bytes + LENGTH, json->length - LENGTH);
-    }
-    return json->failed;
+    gs_pg_add_bytes(parameters, json->bytes + LENGTH, json->length - LENGTH);
 }
 
 /* 0: it is written, or the server will never take it; GS_ESTORE: to be tried again. */
@@ -119,7 +116,7 @@ static int write_row(struct pg_books *books, const struct row *row) {
         gs_pg_add_bytes(&parameters, row->name, strlen(row->name));
     }
     if (error == 0 && !drop) {
-        error = add_bytes(row, &parameters, &json) == 0 ? 0 : GS_ESTORE;
+        add_bytes(row, &parameters, &json);
     }
     if (row->book == GS_BOOK_CONFLICTS) {
         gs_pg_add_number(&parameters, GS_BOOKS_CONFLICTS_KEPT);
@@ -242,22 +239,17 @@ static void put(struct gs_books *base, enum gs_book book, const char *name, stru
     if (row == NULL) {
         oldest = books->count >= GS_BOOKS_WAITING_MAX ? pop(books) : NULL;
         row = calloc(1, sizeof *row);
-        if (row != NULL) {
-            row->book = book;
-            strncpy(row->name, name, GS_NOTES_NAME_MAX);
-            *(books->last != NULL ? &books->last->next : &books->first) = row;
-            books->last = row;
-            books->count++;
-        }
+        row->book = book;
+        strncpy(row->name, name, GS_NOTES_NAME_MAX);
+        *(books->last != NULL ? &books->last->next : &books->first) = row;
+        books->last = row;
+        books->count++;
     }
-    if (row != NULL) {
-        gs_buffer_close(&row->bytes);
-        row->bytes = *bytes;
-        *bytes = (struct gs_buffer){0};
-    }
+    gs_buffer_close(&row->bytes);
+    row->bytes = *bytes;
+    *bytes = (struct gs_buffer){0};
     pthread_mutex_unlock(&books->lock);
     gs_background_request(&books->job, GATHER_MS);
-    gs_buffer_close(bytes); /* for want of memory it is lost */
     row_free(oldest);
 }
 
@@ -310,11 +302,6 @@ static const struct gs_books_methods methods = {
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books) {
     struct pg_books *books = calloc(1, sizeof *books);
     char *copy = strdup(url);
-    if (books == NULL || copy == NULL) {
-        free(books);
-        free(copy);
-        return GS_ENOMEM;
-    }
     books->base.methods = &methods;
     books->url = copy;
     pthread_mutex_init(&books->writing, NULL);

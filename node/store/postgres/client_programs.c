@@ -1,20 +1,20 @@
+#define _GNU_SOURCE /* memfd_create */
+
 #include "node/store/postgres/client_programs.h"
 
 #include <globalstate/memory.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <libpq-fe.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { VARIABLES_MAX = 64, SAID_MAX = 2000, MAJOR_MAX = 999 };
-
-extern char **environ;
+enum { VARIABLES_MAX = 64, OUTPUT_MAX = 256 << 20, MAJOR_MAX = 999 };
 
 struct surroundings {
     char *variables[VARIABLES_MAX + 1]; /* owned */
@@ -31,7 +31,7 @@ static int add(struct surroundings *surroundings, const char *name, const char *
     struct gs_buffer text = {0};
     gs_buffer_printf(&text, "%s=%s", name, value);
     gs_buffer_byte(&text, '\0');
-    if (text.failed != 0 || surroundings->count == VARIABLES_MAX) {
+    if (surroundings->count == VARIABLES_MAX) {
         gs_buffer_close(&text);
         return GS_ENOMEM;
     }
@@ -67,72 +67,72 @@ static int read_url(const char *url, struct surroundings *surroundings, struct g
     return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "out of memory");
 }
 
-/* The last thing that the program said, in one line. */
-static void listen_to(int file, char said[SAID_MAX]) {
-    size_t length = 0;
-    ssize_t count = 1;
-    while (count > 0 || (count < 0 && errno == EINTR)) {
-        char chunk[512];
-        count = read(file, chunk, sizeof chunk);
-        for (ssize_t i = 0; i < count; i++) {
-            if (length < SAID_MAX - 1) {
-                said[length++] = chunk[i] == '\n' ? ' ' : chunk[i];
-            }
-        }
+/* Returns the text in a file, or NULL if it is unreadable or too large. The caller frees it. */
+static char *read_text(int file) {
+    const off_t size = lseek(file, 0, SEEK_END);
+    char *text = size >= 0 && size <= OUTPUT_MAX ? calloc(1, (size_t)size + 1) : nullptr;
+    if (text != nullptr && pread(file, text, (size_t)size, 0) != size) {
+        free(text);
+        return nullptr;
     }
-    while (length > 0 && said[length - 1] == ' ') {
-        length--;
-    }
-    said[length] = '\0';
+    return text;
 }
 
-static int run(const char *url, char *const arguments[], char said[SAID_MAX], struct gs_problem *problem) {
-    struct surroundings surroundings = {0};
+/* `files` become the program's standard input, output and error. */
+static int spawn(char *const arguments[], char *const variables[], const int files[3], struct gs_problem *problem) {
     posix_spawn_file_actions_t actions;
-    int ends[2] = {-1, -1};
     pid_t child;
     int status = 0;
-    int error = url != NULL ? read_url(url, &surroundings, problem) : 0;
-    if (error == 0 && pipe(ends) != 0) {
-        error = gs_problem_set(problem, GS_EIO, NULL, "cannot create a pipe: %s", strerror(errno));
-    }
-    if (error != 0) {
-        close_surroundings(&surroundings);
-        return error;
-    }
-    (void)fcntl(ends[0], F_SETFD, FD_CLOEXEC);
     (void)posix_spawn_file_actions_init(&actions);
-    (void)posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-    (void)posix_spawn_file_actions_adddup2(&actions, ends[1], 1);
-    (void)posix_spawn_file_actions_adddup2(&actions, ends[1], 2);
-    (void)posix_spawn_file_actions_addclose(&actions, ends[1]);
-    int spawned =
-        posix_spawn(&child, arguments[0], &actions, NULL, arguments, url != NULL ? surroundings.variables : environ);
-    (void)posix_spawn_file_actions_destroy(&actions);
-    close(ends[1]);
-    if (spawned == 0) {
-        listen_to(ends[0], said);
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-        }
+    for (int i = 0; i < 3; i++) {
+        (void)posix_spawn_file_actions_adddup2(&actions, files[i], i);
     }
-    close(ends[0]);
-    close_surroundings(&surroundings);
+    const int spawned = posix_spawn(&child, arguments[0], &actions, NULL, arguments, variables);
+    (void)posix_spawn_file_actions_destroy(&actions);
     if (spawned != 0) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "%s: %s", arguments[0], strerror(spawned));
+    }
+    while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
     }
     if (!WIFEXITED(status)) {
         return gs_problem_set(problem, GS_ESTORE, NULL, "%s was ended by signal %d", arguments[0], WTERMSIG(status));
     }
-    return WEXITSTATUS(status) != 0 ? gs_problem_set(problem, GS_ESTORE, NULL, "%.300s", said) : 0;
+    if (WEXITSTATUS(status) == 0) {
+        return 0;
+    }
+    char *said = read_text(files[STDERR_FILENO]);
+    for (char *at = said; at != nullptr && (at = strchr(at, '\n')) != nullptr;) {
+        *at = at[1] != '\0' ? ' ' : '\0';
+    }
+    (void)gs_problem_set(problem, GS_ESTORE, NULL, "%.300s", said != nullptr ? said : "");
+    free(said);
+    return GS_ESTORE;
 }
 
-int gs_pg_program_run(const char *url, char *const arguments[], struct gs_problem *problem) {
-    char output[SAID_MAX] = "";
-    return run(url, arguments, output, problem);
+/* The standard streams are files in memory, so neither process waits for the other to read. */
+int gs_pg_program_run(const char *url, char *const arguments[], const char *input, char **ret_output,
+                      struct gs_problem *problem) {
+    struct surroundings surroundings = {0};
+    const int files[] = {memfd_create("input", MFD_CLOEXEC), memfd_create("output", MFD_CLOEXEC),
+                         memfd_create("errors", MFD_CLOEXEC)};
+    int error = url != NULL ? read_url(url, &surroundings, problem) : 0;
+    if (files[1] < 0 || files[2] < 0 || pwrite(files[0], input, strlen(input), 0) != (ssize_t)strlen(input)) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot create a file in memory: %s", strerror(errno));
+    }
+    error = error != 0 ? error : spawn(arguments, url != NULL ? surroundings.variables : environ, files, problem);
+    if (error == 0 && ret_output != nullptr && (*ret_output = read_text(files[STDOUT_FILENO])) == nullptr) {
+        error = gs_problem_set(problem, GS_EIO, NULL, "cannot read the output of %s", arguments[0]);
+    }
+    for (int i = 0; i < 3; i++) {
+        (void)close(files[i]);
+    }
+    close_surroundings(&surroundings);
+    return error;
 }
 
-int gs_pg_major_version(const char *text) {
-    const long major = strtol(text, NULL, 10);
+int gs_pg_major_version(const char *text, const char *label) {
+    const char *at = strstr(text, label);
+    const long major = at != NULL ? strtol(at + strlen(label), NULL, 10) : 0;
     return major > 0 && major <= MAJOR_MAX ? (int)major : 0;
 }
 
@@ -140,20 +140,23 @@ struct search {
     struct gs_pg_versions versions;
     int found; /* the version of `path`, or 0 */
     char path[PATH_MAX];
+    struct gs_problem unreadable; /* why a program could not list the dump */
 };
 
 static void consider(struct search *search, char *path) {
-    static const char label[] = "(PostgreSQL) ";
     const struct gs_pg_versions *versions = &search->versions;
     char *const arguments[] = {path, "--version", NULL};
-    char output[SAID_MAX] = "";
-    if (search->found == versions->preferred || access(path, X_OK) != 0 || run(NULL, arguments, output, NULL) != 0) {
+    char *const list[] = {path, "--list", "--", (char *)versions->dump, nullptr};
+    char *output = nullptr;
+    if ((search->found != 0 && (search->found == versions->preferred || versions->preferred == 0)) ||
+        access(path, X_OK) != 0 || gs_pg_program_run(nullptr, arguments, "", &output, NULL) != 0) {
         return;
     }
-    const char *at = strstr(output, label);
-    const int major = at != NULL ? gs_pg_major_version(at + strlen(label)) : 0;
-    if (major == versions->preferred ||
-        (search->found == 0 && major >= versions->oldest && major <= versions->newest)) {
+    const int major = gs_pg_major_version(output, "(PostgreSQL) ");
+    free(output);
+    if (major >= versions->oldest && major <= versions->newest &&
+        (search->found == 0 || major == versions->preferred) &&
+        (versions->dump == nullptr || gs_pg_program_run(nullptr, list, "", nullptr, &search->unreadable) == 0)) {
         search->found = major;
         (void)snprintf(search->path, sizeof search->path, "%s", path);
     }
@@ -178,6 +181,12 @@ int gs_pg_program_find(const char *name, struct gs_pg_versions versions, char re
             consider(&search, path);
         }
         at += length;
+    }
+    if (search.found == 0 && (search.unreadable.detail[0] != '\0' || versions.preferred == 0)) {
+        return gs_problem_set(problem, GS_EINVAL, NULL,
+                              "no %s can read the dump; install the package postgresql-client-N of the version that "
+                              "wrote it. %s",
+                              name, search.unreadable.detail);
     }
     if (search.found == 0) {
         return gs_problem_set(

@@ -27,14 +27,13 @@ void gs_pg_put_array(struct gs_buffer *out, uint32_t count, uint32_t type) {
     }
 }
 
-int gs_pg_add_array(struct gs_pg_parameters *parameters, struct gs_buffer *elements, uint32_t count, uint32_t type) {
-    struct gs_buffer array = {.failed = elements->failed};
+void gs_pg_add_array(struct gs_pg_parameters *parameters, struct gs_buffer *elements, uint32_t count, uint32_t type) {
+    struct gs_buffer array = {0};
     gs_pg_put_array(&array, count, type);
     gs_buffer_append(&array, elements->bytes, elements->length);
     gs_buffer_close(elements);
     *elements = array;
     gs_pg_add_bytes(parameters, array.bytes, array.length);
-    return array.failed;
 }
 
 void gs_pg_put_int4(struct gs_buffer *out, uint32_t number) {
@@ -58,11 +57,9 @@ void gs_pg_put_null(struct gs_buffer *out) {
 
 /* Writes the length of what was appended since `start` into the four bytes that were left for it there. */
 static void close_length(struct gs_buffer *out, size_t start) {
-    if (out->failed == 0) {
-        size_t length = out->length - start - 4;
-        for (int i = 0; i < 4; i++) {
-            out->bytes[start + (size_t)i] = (uint8_t)(length >> (8 * (3 - i)) & 0xff);
-        }
+    size_t length = out->length - start - 4;
+    for (int i = 0; i < 4; i++) {
+        out->bytes[start + (size_t)i] = (uint8_t)(length >> (8 * (3 - i)) & 0xff);
     }
 }
 
@@ -154,12 +151,9 @@ static int send_rows(struct gs_pg_link *link, const struct gs_buffer *rows) {
 int gs_pg_copy(struct gs_pg_link *link, const char *sql, struct gs_buffer *rows) {
     PGresult *result = NULL;
     if (rows->length == 0) {
-        return rows->failed;
+        return 0;
     }
     gs_pg_put(rows, UINT16_MAX, 2); /* the end */
-    if (rows->failed != 0) {
-        return rows->failed;
-    }
     if (link->conn == NULL || PQsendQuery(link->conn, sql) == 0) {
         return gs_pg_link_lose(link, "the connection was lost");
     }

@@ -1,5 +1,5 @@
 /* Rows for COPY … FROM STDIN (FORMAT binary), and values in PostgreSQL's binary formats. Private to the PostgreSQL
- * engine. Errors are the buffer's (gs_buffer.failed). */
+ * engine. */
 #ifndef GS_NODE_STORE_POSTGRES_COPY_H
 #define GS_NODE_STORE_POSTGRES_COPY_H
 
@@ -14,9 +14,8 @@ void gs_pg_put(struct gs_buffer *out, uint64_t number, int size);
 
 /* The head of an array of one dimension; its `count` elements follow, each with its length before it. */
 void gs_pg_put_array(struct gs_buffer *out, uint32_t count, uint32_t type);
-/* Turns a buffer of `count` elements into an array, and adds it as a parameter that borrows the buffer. 0 or GS_ENOMEM.
- */
-int gs_pg_add_array(struct gs_pg_parameters *parameters, struct gs_buffer *elements, uint32_t count, uint32_t type);
+/* Turns a buffer of `count` elements into an array, and adds it as a parameter that borrows the buffer. */
+void gs_pg_add_array(struct gs_pg_parameters *parameters, struct gs_buffer *elements, uint32_t count, uint32_t type);
 
 /* Columns with their lengths before them, for rows and for elements of arrays. */
 void gs_pg_put_int4(struct gs_buffer *out, uint32_t number);

@@ -55,7 +55,7 @@ int gs_postgres_clear(struct gs_store *store) {
     postgres->link.wait_ms = 0;
     if (error != 0) {
         gs_pg_link_close(&postgres->link); /* which undoes it, or it is done: the next open sees */
-        return gs_pg_trouble(postgres, error == GS_ENOMEM ? error : GS_ESTORE);
+        return gs_pg_trouble(postgres, GS_ESTORE);
     }
     return 0;
 }
@@ -91,7 +91,7 @@ static int rewind_index(struct gs_postgres *postgres, const struct gs_rewind *re
     }
     int error = gs_pg_link_run(&postgres->link, "join_by_index", &parameters, &results[0]);
     for (int i = 0; error == 0 && i < 4; i++) {
-        error = gs_pg_add_array(&parameters, &columns[i], count, types[i]);
+        gs_pg_add_array(&parameters, &columns[i], count, types[i]);
     }
     error = error == 0 && count > 0 ? gs_pg_link_run(&postgres->link, "rewind_index", &parameters, &results[1]) : error;
     PQclear(results[0]);
@@ -139,8 +139,7 @@ static int replace_end(struct gs_postgres *postgres, const struct gs_rewind *rew
     if (error != 0) {
         gs_pg_link_close(&postgres->link); /* which undoes it, or it is done: the next open sees */
         postgres->failed = true;
-        return gs_pg_trouble(postgres,
-                             error == GS_ENOMEM || error == GS_ECHAIN || error == GS_ECORRUPT ? error : GS_ESTORE);
+        return gs_pg_trouble(postgres, error == GS_ECHAIN || error == GS_ECORRUPT ? error : GS_ESTORE);
     }
     if (rewind->count > 0) {
         gs_chain_accept(&postgres->chain);

@@ -13,6 +13,8 @@
 
 #define WARNINGS_FILE "%s.warnings"
 
+enum { OLDEST_READER = 12, NEWEST_READER = 99 }; /* major versions of pg_restore */
+
 /* The message and the SQL of each warning. An object is `inside` if it is in the schema, or is a part of one that is.
  */
 static const char outside_query[] =
@@ -27,6 +29,8 @@ static const char outside_query[] =
     "SELECT format('%s depends on %s, which is not in the backup', pg_describe_object(classid, objid, objsubid), "
     "pg_describe_object(refclassid, refobjid, 0)), '' FROM needs JOIN inside USING (classid, objid) "
     "WHERE (refclassid, refobjid) NOT IN (TABLE inside) AND classid::regclass::text !~ '^pg_(publication|default_acl)' "
+    "UNION SELECT format('%s depends on tablespace %I, which is not in the backup', c.oid::regclass, spcname), '' FROM "
+    "pg_class c JOIN pg_tablespace t ON t.oid = reltablespace WHERE relnamespace = to_regnamespace('global_state') "
     "UNION SELECT format('the backup omits the statistics object %I', stxname), pg_get_statisticsobjdef(s.oid) || ';' "
     "FROM pg_statistic_ext s JOIN pg_class c ON c.oid = stxrelid WHERE relnamespace = to_regnamespace('global_state') "
     "AND stxnamespace <> relnamespace "
@@ -68,26 +72,30 @@ static int describe_database(const char *url, const char *path, int *ret_major, 
     }
     PQclear(rows);
     (void)snprintf(file, sizeof file, WARNINGS_FILE, path);
-    error = warnings.failed != 0 ? gs_problem_set(problem, GS_ENOMEM, NULL, "out of memory")
-                                 : gs_file_write(file, 0600, gs_slice_make(warnings.bytes, warnings.length), problem);
+    error = gs_file_write(file, 0600, gs_slice_make(warnings.bytes, warnings.length), problem);
     gs_buffer_close(&warnings);
     return error;
 }
 
-bool gs_pg_dump_read_warnings(const char *path, bool with_needs, struct gs_buffer *warnings) {
+void gs_pg_dump_read_warnings(const char *path, bool with_needs, struct gs_buffer *warnings) {
     char name[PATH_MAX], *message = NULL, *sql = NULL;
     size_t message_size = 0, sql_size = 0;
     (void)snprintf(name, sizeof name, WARNINGS_FILE, path);
     FILE *file = fopen(name, "rbe");
-    while (file != NULL && getdelim(&message, &message_size, '\0', file) > 0 &&
-           getdelim(&sql, &sql_size, '\0', file) > 0) {
+    if (file == NULL) {
+        gs_restore_warn(warnings, "",
+                        "a restore drops all grants and publications, and this backup is too old to list "
+                        "them or the objects that your additions need");
+        return;
+    }
+    while (getdelim(&message, &message_size, '\0', file) > 0 && getdelim(&sql, &sql_size, '\0', file) > 0) {
         if (with_needs || sql[0] != '\0') {
             gs_restore_warn(warnings, sql, "%s", message);
         }
     }
     free(message);
     free(sql);
-    return file != NULL && fclose(file) == 0;
+    (void)fclose(file);
 }
 
 int gs_pg_dump_find_writer(int server, char ret_program[PATH_MAX], struct gs_problem *problem) {
@@ -95,29 +103,36 @@ int gs_pg_dump_find_writer(int server, char ret_program[PATH_MAX], struct gs_pro
     return gs_pg_program_find("pg_dump", versions, ret_program, problem);
 }
 
-int gs_pg_dump_find_reader(const struct gs_pg_archive *archive, int target, char ret_program[PATH_MAX],
-                           struct gs_problem *problem) {
-    const int newest = newest_client(target);
-    if (archive->writer > newest) {
+int gs_pg_dump_find_reader(const char *path, int target, char ret_program[PATH_MAX], struct gs_problem *problem) {
+    struct gs_pg_versions versions = {
+        .oldest = OLDEST_READER, .preferred = target, .newest = NEWEST_READER, .dump = path};
+    char *const arguments[] = {ret_program, "--list", "--", (char *)path, nullptr};
+    char *list = nullptr;
+    int error = gs_pg_program_find("pg_restore", versions, ret_program, problem);
+    error = error != 0 ? error : gs_pg_program_run(nullptr, arguments, "", &list, problem);
+    if (error != 0) {
+        return error;
+    }
+    const int writer = gs_pg_major_version(list, "Dumped by pg_dump version: ");
+    target = target != 0 ? target : gs_pg_major_version(list, "Dumped from database version: ");
+    free(list);
+    versions.preferred = writer;
+    versions.newest = newest_client(target);
+    if (writer > versions.newest) {
         return gs_problem_set(
             problem, GS_EINVAL, NULL,
             "pg_dump %d wrote this backup, so it cannot be restored into PostgreSQL %d; restore it into "
             "PostgreSQL %d, with the package postgresql-client-%d",
-            archive->writer, target, archive->writer, archive->writer);
+            writer, target, writer, writer);
     }
-    const struct gs_pg_versions versions = {
-        .oldest = archive->oldest_reader, .preferred = archive->writer, .newest = newest};
     return gs_pg_program_find("pg_restore", versions, ret_program, problem);
 }
 
 int gs_postgres_check_dump(const char *path, struct gs_problem *problem) {
     char program[PATH_MAX];
     char *const arguments[] = {program, "--file=/dev/null", "--", (char *)path, NULL};
-    struct gs_pg_archive archive = {0};
-    int error = gs_pg_archive_read(path, &archive, problem);
-    error = error != 0 ? error : gs_pg_dump_find_reader(&archive, archive.server, program, problem);
-    gs_pg_archive_close(&archive);
-    return error != 0 ? error : gs_pg_program_run(NULL, arguments, problem);
+    const int error = gs_pg_dump_find_reader(path, 0, program, problem);
+    return error != 0 ? error : gs_pg_program_run(NULL, arguments, "", nullptr, problem);
 }
 
 /* The active process's profile is omitted, because it would make the processes of another region or timeline unfit.
@@ -137,6 +152,6 @@ int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem
     int server = 0;
     int error = describe_database(url, to, &server, problem);
     error = error != 0 ? error : gs_pg_dump_find_writer(server, program, problem);
-    error = error != 0 ? error : gs_pg_program_run(url, arguments, problem);
+    error = error != 0 ? error : gs_pg_program_run(url, arguments, "", nullptr, problem);
     return error != 0 ? error : gs_postgres_check_dump(to, problem);
 }

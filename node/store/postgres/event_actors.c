@@ -68,7 +68,7 @@ int gs_pg_follow_erasures(struct gs_pg_projector *projector) {
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         projector->erased = projector->erased != nullptr ? projector->erased : gs_erased_new();
         projector->last_erasure = gs_pg_number(rows, i, 0);
-        error = gs_erased_add_subject(projector->erased, gs_pg_bytes(rows, i, 1), gs_pg_number(rows, i, 2));
+        gs_erased_add_subject(projector->erased, gs_pg_bytes(rows, i, 1), gs_pg_number(rows, i, 2));
     }
     PQclear(rows);
     return error;

@@ -1,3 +1,4 @@
+#define _GNU_SOURCE /* memmem */
 #include "gossip/sealed.h"
 #include "node/model/erasure.h"
 #include "node/store/index/projection.h"
@@ -6,13 +7,15 @@
 #include "node/store/postgres/project.h"
 
 #include <globalstate/json.h>
+#include <globalstate/once.h>
+#include <globalstate/timers.h>
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, MS_PER_SECOND = 1000 };
+enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, MS_PER_SECOND = 1000, COMPLETE_BYTES_MAX = 16 * 1024 };
 
 /* What the projection said of one change of the record under way. */
 struct change {
@@ -76,9 +79,6 @@ static int know(struct gs_pg_projector *projector, struct gs_slice type, struct 
         free(earlier);
     }
     struct known *known = malloc(sizeof *known + key.length + vector.length);
-    if (known == NULL) {
-        return GS_ENOMEM;
-    }
     *known = (struct known){.number = number,
                             .version = version,
                             .newest = newest,
@@ -88,10 +88,7 @@ static int know(struct gs_pg_projector *projector, struct gs_slice type, struct 
     memcpy(known->bytes, key.bytes, key.length);
     memcpy(known->bytes + key.length, vector.bytes, vector.length);
     known->entry.key = gs_slice_make(known->bytes, key.length);
-    if (gs_table_insert(&projector->aggregates, &known->entry) != 0) {
-        free(known);
-        return GS_ENOMEM;
-    }
+    gs_table_insert(&projector->aggregates, &known->entry);
     return 0;
 }
 
@@ -125,7 +122,7 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
     const struct gs_slice name[2] = {gs_slice_make(gs_arena_copy(&slice->names, type.bytes, type.length), type.length),
                                      gs_slice_make(gs_arena_copy(&slice->names, id.bytes, id.length), id.length)};
     gs_buffer_append(&slice->added, name, sizeof name);
-    return name[0].bytes == NULL || name[1].bytes == NULL ? GS_ENOMEM : slice->added.failed;
+    return 0;
 }
 
 static int store(void *context, uint64_t number, uint64_t version, const struct gs_version_vector *vector) {
@@ -143,9 +140,8 @@ static int store(void *context, uint64_t number, uint64_t version, const struct 
         gs_pg_put_bytes(&slice->vectors, gs_slice_make(bytes.bytes, bytes.length));
         slice->changed++;
     }
-    int error = bytes.failed != 0 ? bytes.failed : slice->new_aggregates.failed; /* gs_pg_add_array checks the others */
     gs_buffer_close(&bytes);
-    return error;
+    return 0;
 }
 
 static int origin(void *context, const gs_origin *wanted, uint32_t *ret_number) {
@@ -157,21 +153,19 @@ static int origin(void *context, const gs_origin *wanted, uint32_t *ret_number) 
             return 0;
         }
     }
-    if (gs_pg_origins_add(&projector->origins, wanted->bytes) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_pg_origins_add(&projector->origins, wanted->bytes);
     *ret_number = projector->origins.count;
     gs_pg_copy_row(&slice->new_origins, 2);
     gs_pg_put_int4(&slice->new_origins, *ret_number);
     gs_pg_put_bytes(&slice->new_origins, gs_slice_make(wanted->bytes, GS_ORIGIN_SIZE));
-    return slice->new_origins.failed;
+    return 0;
 }
 
 static int event(void *context, uint64_t number, const struct gs_history_entry *entry) {
     struct gs_pg_slice *slice = context;
     struct change change = {.aggregate = number, .entry = *entry};
     gs_buffer_append(&slice->changes, &change, sizeof change);
-    return slice->changes.failed;
+    return 0;
 }
 
 bool gs_pg_has_month(const struct gs_buffer *months, int month) {
@@ -232,15 +226,12 @@ static bool is_erased(const struct gs_pg_slice *slice, const struct gs_event_cha
     return row < count;
 }
 
-static int render_ops(struct gs_pg_slice *slice, const struct gs_pg_event *row, const struct gs_unindexed *entry) {
+static int render_ops(struct gs_pg_slice *slice, struct gs_pg_event *row, const struct gs_unindexed *entry) {
     struct gs_pg_projector *projector = slice->projector;
     projector->publishing =
         projector->publishing != NULL ? projector->publishing : calloc(1, sizeof *projector->publishing);
-    if (slice->reader == NULL && projector->publishing != NULL) {
-        slice->reader = gs_pg_reader_new(&projector->link);
-    }
     if (slice->reader == NULL) {
-        return GS_ENOMEM;
+        slice->reader = gs_pg_reader_new(&projector->link);
     }
     slice->reader->publishing = projector->publishing;
     const struct gs_published_change published = {.reader = slice->reader,
@@ -250,18 +241,46 @@ static int render_ops(struct gs_pg_slice *slice, const struct gs_pg_event *row, 
                                                   .version = row->entry.version,
                                                   .vector = row->vector,
                                                   .origins = projector->origins.list,
-                                                  .unindexed = entry};
+                                                  .unindexed = entry,
+                                                  .shows_amounts = true};
     slice->json[GS_PG_OPS].length = 0;
     if (is_erased(slice, published.change)) {
         gs_buffer_text(&slice->json[GS_PG_OPS], "[]");
         return 0;
     }
-    return gs_published_ops_write(&published, &slice->json[GS_PG_OPS], &(enum gs_correction){0});
+    enum gs_correction correction = GS_CORRECTION_NONE;
+    const int error = gs_published_ops_write(&published, &slice->json[GS_PG_OPS], &correction);
+    row->is_complete = correction == GS_CORRECTION_NONE;
+    return error;
 }
 
-static int render_data(struct gs_buffer json[GS_PG_EVENT_PARTS], const struct gs_event *event) {
+static bool is_reserved(struct gs_slice name) {
+    return name.length >= 3 && memcmp(name.bytes, "gs.", 3) == 0;
+}
+
+/* Whether history shows nothing of the event that its row lacks or changes. Attempts include the amounts that only SQL
+ * shows. A large event is left to the log, so that a page of rows is small. */
+static bool fits_row(const struct gs_pg_slice *slice, const struct gs_pg_event *row) {
+    const struct gs_event *event = row->event;
+    const struct gs_delta *delta = &event->changes->delta;
+    struct gs_buffer timers = {};
+    gs_timers_write_changes(delta, &timers);
+    bool fits = timers.length == 0 && event->change_count == 1 && delta->attempt_count == 0 && !delta->erases &&
+                gs_delta_name(delta).length == 0 && !is_reserved(event->event_type) &&
+                !is_reserved(event->changes->aggregate_type) && event->has_detached == (event->detached.length > 0) &&
+                row->actor.bytes == event->actor.bytes &&
+                (row->actor.length == 0 || memchr(row->actor.bytes, 0, row->actor.length) == NULL);
+    gs_buffer_close(&timers);
+    size_t bytes = 0;
+    for (const struct gs_buffer *json = slice->json; fits && json < slice->json + GS_PG_EVENT_PARTS; json++) {
+        bytes += json->length;
+        fits = bytes <= COMPLETE_BYTES_MAX && (json->length == 0 || !memmem(json->bytes, json->length, "\\u0000", 6));
+    }
+    return fits;
+}
+
+static void render_data(struct gs_buffer json[GS_PG_EVENT_PARTS], const struct gs_event *event) {
     static const char *const members[] = {[GS_PG_DATA] = "data", [GS_PG_METADATA] = "metadata"};
-    int error = 0;
     for (int i = GS_PG_DATA; i < GS_PG_EVENT_PARTS; i++) {
         const struct gs_slice value =
             event->detached.length > 0 ? gs_map_get(event->detached, members[i]) : event->detached;
@@ -269,9 +288,7 @@ static int render_data(struct gs_buffer json[GS_PG_EVENT_PARTS], const struct gs
         if (value.length > 0) {
             gs_json_write(value, &json[i]);
         }
-        error = error != 0 ? error : json[i].failed;
     }
-    return error;
 }
 
 /* `encoded` has the same vector as in a version list. */
@@ -286,18 +303,20 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
     row.actor = gs_erased_show_actor(slice->projector->erased, row.event->actor, row.event->clock);
     struct gs_unindexed *entry =
         gs_arena_copy(&slice->names, &(struct gs_unindexed){.entry = row.entry}, sizeof *entry);
-    int error = entry != NULL ? origin(slice, &slice->head->origin, &row.origin) : GS_ENOMEM;
-    error = error != 0 ? error : gs_pg_month_of(gs_hlc_ms(row.entry.clock), &row.month);
+    origin(slice, &slice->head->origin, &row.origin);
+    int error = gs_pg_month_of(gs_hlc_ms(row.entry.clock), &row.month);
     if (error == 0 && !gs_pg_has_month(&slice->months, row.month)) {
         gs_buffer_append(&slice->months, &row.month, sizeof row.month);
-        error = slice->months.failed;
     }
     if (error == 0) {
         error = know(slice->projector, what->aggregate_type, what->aggregate_id, row.aggregate, row.entry.version,
                      encoded, entry);
     }
     error = error != 0 ? error : render_ops(slice, &row, entry);
-    error = error != 0 ? error : render_data(slice->json, row.event);
+    if (error == 0) {
+        render_data(slice->json, row.event);
+    }
+    row.is_complete = row.is_complete && fits_row(slice, &row);
     return error != 0 ? error : gs_pg_event_format(slice->projector)->put(slice, &row);
 }
 
@@ -328,7 +347,7 @@ static int versions(void *context, uint64_t position, struct gs_slice list) {
     }
     gs_version_vector_close(&vector);
     slice->changes.length = 0;
-    return error != 0 ? error : slice->versions.failed;
+    return error;
 }
 
 struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice) {

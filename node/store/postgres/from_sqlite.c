@@ -138,9 +138,7 @@ static int copy_rows(struct copy *copy, const struct table *table, const char *q
     for (result = result == SQLITE_OK ? sqlite3_step(row) : result; error == 0 && result == SQLITE_ROW;
          result = sqlite3_step(row)) {
         const int log_error = strcmp(table->name, "delta_log") == 0 ? put_log_row(row, &rows) : GS_ENOTFOUND;
-        if (log_error == GS_ENOMEM) {
-            rows.failed = GS_ENOMEM;
-        } else if (log_error != 0) {
+        if (log_error != 0) {
             put_row(row, table->types, &rows);
         }
         copy->done++;

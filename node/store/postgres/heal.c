@@ -1,4 +1,5 @@
 /* Looking at damaged rows, and putting sound records in their place. */
+#include "node/store/postgres/append.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/subject_runs.h"
@@ -57,24 +58,17 @@ static int run(struct gs_postgres *postgres, const char *name, const struct gs_p
 }
 
 static int put(struct gs_postgres *postgres, uint64_t position, struct gs_slice record) {
-    struct gs_pg_parameters parameters = {.count = 0};
+    struct gs_pg_log_rows rows = {};
     struct gs_log_row row;
-    uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
     int error = gs_log_row_of(position, record, &row);
     if (error != 0) {
         return error;
     }
-    gs_log_row_checksum(&row, checksum);
-    gs_pg_add_number(&parameters, row.position);
-    gs_pg_add_bytes(&parameters, row.origin.bytes, GS_ORIGIN_SIZE);
-    gs_pg_add_number(&parameters, row.first_seq);
-    gs_pg_add_number(&parameters, row.last_seq);
-    gs_pg_add_bytes(&parameters, checksum, sizeof checksum);
-    gs_pg_add_bytes(&parameters, row.record.bytes, row.record.length);
-    gs_pg_add_number(&parameters, postgres->epoch);
-    gs_pg_add_number(&parameters, (uint64_t)postgres->backend_pid);
-    gs_pg_add_number(&parameters, postgres->lease_xmin);
-    return run(postgres, "append", &parameters, true);
+    gs_pg_log_rows_add(&rows, &row);
+    gs_pg_log_rows_bind(postgres, &rows);
+    error = run(postgres, "append", &rows.parameters, true);
+    gs_pg_log_rows_close(&rows);
+    return error;
 }
 
 static int take_out(struct gs_postgres *postgres, const uint64_t *positions, uint32_t count) {

@@ -160,8 +160,8 @@ int gs_pg_check_finished(struct gs_pg_link *link);
 int gs_pg_begin_restore(struct gs_postgres *postgres);
 
 /* postgres/base.c */
-/* Reads the base into `ret_base` if there is one, on a writer's or a reader's connection. GS_ECORRUPT, GS_ENOMEM, or
- * the link's error. */
+/* Reads the base into `ret_base` if there is one, on a writer's or a reader's connection. GS_ECORRUPT, or the link's
+ * error. */
 int gs_pg_read_base(struct gs_pg_link *link, struct gs_base *ret_base);
 /* Writes it, in the transaction that is open. Errors as gs_pg_link_command. */
 int gs_pg_write_base(struct gs_pg_link *link, const struct gs_base *base);
@@ -204,7 +204,7 @@ int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const
 #define GS_PG_WITH_PIECES(states) \
     "SELECT *, CASE WHEN substring(state FOR 1) = '\\xc1' THEN joined_pieces(state) END FROM (" states ") AS states"
 /* Enters pipeline mode and sends all of a keep; after success, the caller ends it with gs_pg_link_sync. `base` is NULL
- * if the store has no earlier states. GS_ESTORE, GS_EIO, GS_ENOMEM. */
+ * if the store has no earlier states. GS_ESTORE, GS_EIO. */
 int gs_pg_send_keep(struct gs_pg_link *link, const struct gs_base *base, const struct gs_keep *keep);
 int gs_postgres_keep(struct gs_store *store, const struct gs_keep *keep);
 /* On a new connection: GS_EWENTBACK if the stored checkpoint is older than the last acknowledged one, as after a
@@ -218,10 +218,10 @@ int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, con
                     struct gs_problem *problem);
 int gs_postgres_forget_kept(struct gs_store *store);
 int gs_postgres_read_census(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum);
-/* The first row: version, position, updated, hash, state, a column named body, and, last, its pieces if it has any.
- * GS_ECORRUPT, GS_ENOMEM.
- */
-int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice id, struct gs_kept_state *ret_state);
+/* A row has version, position, updated, hash, state, a column named body, and, last, its pieces if it has any.
+ * GS_ECORRUPT. */
+int gs_pg_kept_state(const PGresult *rows, int row, struct gs_slice type, struct gs_slice id,
+                     struct gs_kept_state *ret_state);
 
 /* Runs a prepared statement without parameters, row by row, until `row` does not return 0, which is returned; then the
  * connection is given up, with what is still on its way. `ret_count`: rows. */

@@ -216,9 +216,7 @@ static int visit_checkpoint(void *context, const PGresult *row) {
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1)};
     struct gs_slice core = gs_pg_bytes(row, 0, 3);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    if (gs_value_expand(&core, COMPRESSED_MAX, &visit->room) == GS_ENOMEM) { /* a damaged frame fails the hash */
-        return GS_ENOMEM;
-    }
+    (void)gs_value_expand(&core, COMPRESSED_MAX, &visit->room); /* a damaged frame fails the hash */
     gs_kept_row_hash("gs-keep-core-v1", numbers, 2, core, hash);
     if (!hash_matches(row, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visit->last) {
         return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
@@ -231,9 +229,7 @@ static int visit_entries(void *context, const PGresult *row) {
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1), gs_pg_number(row, 0, 2)};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     struct gs_slice entries = gs_pg_bytes(row, 0, 4);
-    if (gs_value_expand(&entries, COMPRESSED_MAX, &visit->room) == GS_ENOMEM) {
-        return GS_ENOMEM;
-    }
+    (void)gs_value_expand(&entries, COMPRESSED_MAX, &visit->room); /* a damaged frame fails the hash */
     gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, entries, hash);
     const bool is_intact = hash_matches(row, 3, hash);
     if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visit->visitor->wants_rewind_point)) {
@@ -247,41 +243,42 @@ static int visit_entries(void *context, const PGresult *row) {
                                    entries);
 }
 
-int gs_pg_kept_state(const PGresult *row, struct gs_slice type, struct gs_slice id, struct gs_kept_state *ret_state) {
-    struct gs_slice bytes = gs_pg_bytes(row, 0, 4);
+int gs_pg_kept_state(const PGresult *rows, int row, struct gs_slice type, struct gs_slice id,
+                     struct gs_kept_state *ret_state) {
+    struct gs_slice bytes = gs_pg_bytes(rows, row, 4);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     if (type.length > GS_ID_BYTES_MAX || id.length > GS_ID_BYTES_MAX) {
         return GS_ECORRUPT;
     }
-    ret_state->version = gs_pg_number(row, 0, 0);
-    ret_state->position = gs_pg_number(row, 0, 1);
-    ret_state->updated = gs_pg_number(row, 0, 2);
+    ret_state->version = gs_pg_number(rows, row, 0);
+    ret_state->position = gs_pg_number(rows, row, 1);
+    ret_state->updated = gs_pg_number(rows, row, 2);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, bytes.bytes, bytes.length);
     int error = gs_is_patch(bytes)
-                    ? gs_state_row_read(gs_pg_bytes(row, 0, PQfnumber(row, "body")), bytes, &ret_state->state)
-                    : ret_state->state.failed;
+                    ? gs_state_row_read(gs_pg_bytes(rows, row, PQfnumber(rows, "body")), bytes, &ret_state->state)
+                    : 0;
     if (error != 0) {
         return error;
     }
     gs_kept_state_hash(type, id, ret_state, hash);
-    if (!hash_matches(row, 3, hash)) {
+    if (gs_slice_compare(gs_pg_bytes(rows, row, 3), gs_slice_make(hash, sizeof hash)) != 0) {
         return GS_ECORRUPT;
     }
     if (!gs_pieces_is_list(bytes)) {
         return 0;
     }
-    struct gs_slice joined = gs_pg_bytes(row, 0, PQnfields(row) - 1);
+    struct gs_slice joined = gs_pg_bytes(rows, row, PQnfields(rows) - 1);
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, joined.bytes, joined.length);
-    return gs_pieces_make(bytes, joined) ? ret_state->state.failed : GS_ECORRUPT;
+    return gs_pieces_make(bytes, joined) ? 0 : GS_ECORRUPT;
 }
 
 static int visit_state(void *context, const PGresult *row) {
     const struct visit *visit = context;
     struct gs_keep_state state = {.type = gs_pg_bytes(row, 0, 5), .id = gs_pg_bytes(row, 0, 6)};
     struct gs_kept_state kept = {0};
-    int error = gs_pg_kept_state(row, state.type, state.id, &kept);
+    int error = gs_pg_kept_state(row, 0, state.type, state.id, &kept);
     if (error == 0) {
         state.version = kept.version;
         state.position = kept.position;
@@ -318,7 +315,7 @@ static int visit_marks(void *context, const PGresult *row) {
     }
     gs_write_bin(&visit->wanted, state.type.bytes, state.type.length);
     gs_write_bin(&visit->wanted, state.id.bytes, state.id.length);
-    return visit->wanted.failed;
+    return 0;
 }
 
 static int visit_wanted(struct gs_pg_link *link, struct visit *visit) {

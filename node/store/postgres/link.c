@@ -261,9 +261,6 @@ static int try_address(struct gs_pg_link *link, const char *url, const char *nam
         return gs_pg_link_lose(link, no_response);
     }
     link->conn = PQconnectStartParams(keywords, values, 1);
-    if (link->conn == NULL) {
-        return GS_ENOMEM;
-    }
     (void)PQsetErrorVerbosity(link->conn, PQERRORS_VERBOSE); /* with the SQLSTATE */
     (void)PQsetNoticeReceiver(link->conn, on_notice, link);  /* the default writes to stderr */
     int error =
@@ -565,7 +562,8 @@ int gs_pg_link_run(struct gs_pg_link *link, const char *name, const struct gs_pg
 static uint64_t number_of(const PGresult *result, int row, int column, int size) {
     const uint8_t *bytes = (const uint8_t *)PQgetvalue(result, row, column);
     uint64_t number = 0;
-    for (int i = 0; i < size && PQgetlength(result, row, column) == size; i++) {
+    const bool fits = PQgetlength(result, row, column) == size;
+    for (int i = 0; fits && i < size; i++) {
         number = number << 8 | bytes[i];
     }
     return number;

@@ -53,8 +53,8 @@ struct gs_pg_link {
 
 /* Connects to what `url` names (several hosts are tried in turn); `name` tells administrators who it is. Unless the URL
  * says otherwise, only a server that takes writes will do. GS_EINVAL (not a URL, or no such user, password or
- * database), GS_ESTORE (nobody answers as asked), GS_ENOMEM. With GS_STANDBY, also GS_ESTORE unless the process holds
- * the lease (fence.c). */
+ * database), GS_ESTORE (nobody answers as asked). With GS_STANDBY, also GS_ESTORE unless the process holds the lease
+ * (fence.c). */
 int gs_pg_link_open(struct gs_pg_link *link, const char *url, const char *name);
 /* The same without the fence. The addresses are tried in turn, beginning with the index `first`. With
  * GS_PG_ANY_ADDRESS, the call skips the addresses that have just kept another connection waiting. */

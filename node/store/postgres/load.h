@@ -1,33 +1,37 @@
-/* Loads a dump so that the node's own objects never depend on a studio's additions to the schema.
+/* Loads a dump in the order of pg_restore's sections, but postpones a studio's additions to the schema.
  *
- * No list names the node's objects. Two rules tell them apart:
- * - An object that a script in sql/ creates by name is the node's, and its failure fails the restore.
- * - Any table, partition, sequence or index may be the node's, so all of them are created with the data. The node's
- *   need nothing outside the schema, so one that fails for lack of another object is an addition.
- * Types and functions are tried early too, because a column may need them. Everything else, and whatever has failed,
- * follows when the restore has written its last row.
+ * pg_restore lists the dump's entries, writes the SQL of those that a list selects, and loads the rows. The SQL runs on
+ * a libpq connection, because pg_restore does not report an error's SQLSTATE. That code tells a missing object, which
+ * only an addition can need, from a failure such as a full disk.
+ *
+ * Tables and sequences must load whole. The node's views and triggers, all indexes, and the types and functions that a
+ * column may need are created with the rows. Everything else, and whatever has lacked an object, follows when the
+ * restore has written its last row.
  *
  * The functions block, use connections of their own, and borrow their arguments. */
 #ifndef GS_NODE_STORE_POSTGRES_LOAD_H
 #define GS_NODE_STORE_POSTGRES_LOAD_H
 
-#include "node/store/postgres/archive.h"
+#include <globalstate/error.h>
+#include <globalstate/memory.h>
+
+#include <limits.h>
 
 /* Zero-initialize. */
 struct gs_pg_load {
-    struct gs_pg_archive archive;
+    char path[PATH_MAX], program[PATH_MAX]; /* the dump, and its pg_restore */
+    struct gs_pg_entry *entries;            /* in an order that respects their dependencies */
+    uint32_t count, capacity;
     struct gs_buffer warnings; /* see gs_restore_warn */
-    /* The caller's choice: no addition's code runs on the rows, and columns that need it are loaded in a simpler form.
-     */
-    bool is_bare;
-    bool could_be_bare; /* the rows have failed to load, perhaps because of such code */
+    struct gs_problem problem; /* why a function has failed */
 };
 
-/* Creates the tables of the dump at `path` in the existing schema, with their rows and indexes. After an error, some of
- * them exist. Has the errors of gs_postgres_dump. */
-int gs_pg_load_begin(struct gs_pg_load *load, const char *url, const char *path, struct gs_problem *problem);
-/* Creates the additions, and adds a warning for each that fails. GS_ESTORE, GS_EIO, GS_ENOMEM. */
-int gs_pg_load_additions(struct gs_pg_load *load, const char *url, struct gs_problem *problem);
+/* Creates the tables of the dump at `path` in the existing schema, with their rows and indexes. `server` is the major
+ * version at `url`. After an error, some tables exist. Has the errors of gs_postgres_dump, and also returns GS_EINVAL
+ * if a table needs an object that the database lacks. */
+int gs_pg_load_begin(struct gs_pg_load *load, const char *url, int server, const char *path);
+/* Creates the additions, and adds a warning for each that fails. GS_ESTORE, GS_EIO, GS_EINVAL. */
+int gs_pg_load_additions(struct gs_pg_load *load, const char *url);
 void gs_pg_load_close(struct gs_pg_load *load);
 
 /* gs_restore_methods.predict. */

@@ -122,9 +122,6 @@ static int make_schema(struct gs_pg_link *link) {
 static int run_migration(struct gs_pg_link *link, const struct gs_migration *migration) {
     size_t size = strlen(migration->sql) + strlen(migration->name) + 200;
     char *sql = malloc(size);
-    if (sql == NULL) {
-        return GS_ENOMEM;
-    }
     (void)snprintf(sql, size, "%s;\nINSERT INTO schema_migrations (version, name) VALUES (%d, '%s')", migration->sql,
                    migration->version, migration->name);
     int error = gs_pg_link_command(link, sql);

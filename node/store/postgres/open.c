@@ -202,9 +202,6 @@ static const struct gs_store_methods postgres_methods = {
 
 static struct gs_postgres *postgres_new(const char *url) {
     struct gs_postgres *postgres = calloc(1, sizeof *postgres);
-    if (postgres == NULL) {
-        return NULL;
-    }
     uint8_t random[8];
     char digits[2 * sizeof random + 1];
     randombytes_buf(random, sizeof random);
@@ -213,19 +210,12 @@ static struct gs_postgres *postgres_new(const char *url) {
     postgres->base.methods = &postgres_methods;
     pthread_mutex_init(&postgres->witness.lock, NULL);
     postgres->url = strdup(url);
-    if (postgres->url == NULL) {
-        postgres_close(&postgres->base);
-        return NULL;
-    }
     return postgres;
 }
 
 static int open_store(const char *url, enum gs_pg_purpose purpose, const char *dump, struct gs_store **ret_store,
                       struct gs_problem *problem) {
     struct gs_postgres *postgres = postgres_new(url);
-    if (postgres == NULL) {
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "not enough memory to open the store");
-    }
     postgres->purpose = purpose;
     postgres->dump = dump;
     int error = gs_pg_connect(postgres, NULL);

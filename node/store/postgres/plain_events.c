@@ -25,7 +25,6 @@ static void put_vector(struct gs_buffer *out, const struct gs_version_vector *ve
         gs_pg_put_int8(&array, gs_pg_vector_seq(vector, origin));
     }
     gs_pg_put_bytes(out, gs_slice_make(array.bytes, array.length));
-    out->failed = array.failed != 0 ? array.failed : out->failed;
     gs_buffer_close(&array);
 }
 
@@ -55,7 +54,7 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
             gs_pg_put_json(rows, gs_slice_make(json->bytes, json->length));
         }
     }
-    return rows->failed;
+    return 0;
 }
 
 /* Made beside the table, then attached to it: that goes on beside readers, a dump and writers, and waits for an index

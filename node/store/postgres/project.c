@@ -51,12 +51,9 @@ int gs_pg_query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_
     return error;
 }
 
-int gs_pg_origins_add(struct gs_pg_origins *origins, const void *bytes) {
-    if (gs_array_grow(NULL, &origins->list, origins->count, &origins->capacity, 8, sizeof *origins->list) != 0) {
-        return GS_ENOMEM;
-    }
+void gs_pg_origins_add(struct gs_pg_origins *origins, const void *bytes) {
+    gs_array_grow(NULL, &origins->list, origins->count, &origins->capacity, 8, sizeof *origins->list);
     memcpy(origins->list[origins->count++].bytes, bytes, GS_ORIGIN_SIZE);
-    return 0;
 }
 
 int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows) {
@@ -64,7 +61,11 @@ int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows) {
     origins->count = 0;
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         bool whole = gs_pg_number4(rows, i, 0) == origins->count + 1 && PQgetlength(rows, i, 1) == GS_ORIGIN_SIZE;
-        error = whole ? gs_pg_origins_add(origins, PQgetvalue(rows, i, 1)) : GS_ECORRUPT;
+        if (whole) {
+            gs_pg_origins_add(origins, PQgetvalue(rows, i, 1));
+        } else {
+            error = GS_ECORRUPT;
+        }
     }
     PQclear(rows);
     return error;
@@ -143,13 +144,13 @@ static int decode_batch(const struct gs_log_row *row, struct decoded *ret_decode
     if (error == 0) {
         error = gs_batch_decode(&ret_decoded->head, &ret_decoded->arena, &ret_decoded->events);
     }
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 static int decode(const struct gs_log_row *row, struct decoded *ret_decoded) {
     int error = decode_batch(row, ret_decoded);
     error = error != 0 ? error : gs_record_attach(&ret_decoded->record, ret_decoded->events, ret_decoded->head.count);
-    return error == 0 || error == GS_ENOMEM ? error : GS_ECORRUPT;
+    return error == 0 ? error : GS_ECORRUPT;
 }
 
 /* Names of the unknown aggregates that the rows change, as elements of two arrays; some come several times. */
@@ -174,7 +175,7 @@ static int collect_names(const struct gs_pg_projector *projector, const struct r
         gs_arena_close(&decoded.arena);
     }
     *ret_count = count;
-    return error != 0 ? error : types->failed != 0 ? types->failed : ids->failed;
+    return error;
 }
 
 /* One query for all aggregates of the slice that are there already. */
@@ -188,9 +189,9 @@ static int know_aggregates(struct gs_pg_slice *slice, const struct rows *rows) {
         gs_pg_forget_aggregates(slice->projector);
     }
     int error = collect_names(slice->projector, rows, &types, &ids, &count);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
     if (error == 0 && count > 0) {
+        gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
+        gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
         error = gs_pg_link_run(&slice->projector->link, "know", &parameters, &found);
     }
     for (int i = 0; error == 0 && found != NULL && i < PQntuples(found); i++) {
@@ -227,7 +228,7 @@ static int know_erasures(struct gs_pg_slice *slice, const struct rows *rows) {
         gs_arena_close(&decoded.arena);
     }
     for (size_t i = 0; i < 3; i++) {
-        error = error != 0 ? error : gs_pg_add_array(&parameters, &names[i], count, GS_PG_OID_TEXT);
+        gs_pg_add_array(&parameters, &names[i], count, GS_PG_OID_TEXT);
     }
     if (error == 0 && count > 0) {
         error = gs_pg_link_run(&slice->projector->link, "known_erasures", &parameters, &slice->erasures);
@@ -324,10 +325,11 @@ static int send_events(struct gs_pg_slice *slice) {
 static int update_aggregates(struct gs_pg_slice *slice) {
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_add_array(&parameters, &slice->numbers, slice->changed, GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &slice->new_versions, slice->changed, GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &slice->vectors, slice->changed, GS_PG_OID_BYTEA);
-    if (error == 0 && slice->changed > 0) {
+    gs_pg_add_array(&parameters, &slice->numbers, slice->changed, GS_PG_OID_INT8);
+    gs_pg_add_array(&parameters, &slice->new_versions, slice->changed, GS_PG_OID_INT8);
+    gs_pg_add_array(&parameters, &slice->vectors, slice->changed, GS_PG_OID_BYTEA);
+    int error = 0;
+    if (slice->changed > 0) {
         error = gs_pg_link_run(&slice->projector->link, "update_aggregates", &parameters, &result);
     }
     PQclear(result);

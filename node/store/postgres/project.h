@@ -26,9 +26,9 @@ struct gs_pg_origins {
     uint32_t count, capacity;
 };
 
-/* Appends GS_ORIGIN_SIZE bytes. GS_ENOMEM. */
-int gs_pg_origins_add(struct gs_pg_origins *origins, const void *bytes);
-/* Replaces the list with the rows of the statement "origins", and frees them. GS_ECORRUPT, GS_ENOMEM. */
+/* Appends GS_ORIGIN_SIZE bytes. */
+void gs_pg_origins_add(struct gs_pg_origins *origins, const void *bytes);
+/* Replaces the list with the rows of the statement "origins", and frees them. GS_ECORRUPT. */
 int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows);
 
 /* What is remembered from slice to slice; forgotten (known = false) whenever one fails. */
@@ -55,8 +55,8 @@ struct gs_pg_projector {
     atomic_bool needs_tidying;              /* another thread sets this after retention has removed events */
 };
 
-/* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record), GS_ENOMEM. `ret_more`: there is
- * more to do. The records come from `feed`, unless it is NULL or lacks the next one. */
+/* One slice. GS_ESTORE (not done; the trouble is in the link), GS_ECORRUPT (a record). `ret_more`: there is more to do.
+ * The records come from `feed`, unless it is NULL or lacks the next one. */
 int gs_pg_project(struct gs_pg_projector *projector, const char *url, struct gs_commit_feed *feed, bool *ret_more);
 /* Adds the new rows of erased_subjects to `erased`. Call it after the records of a slice were read. */
 int gs_pg_follow_erasures(struct gs_pg_projector *projector);
@@ -101,9 +101,10 @@ struct gs_pg_event {
     uint64_t aggregate;
     struct gs_history_entry entry;
     const struct gs_version_vector *vector;
+    bool is_complete; /* node/store/event_row.h */
 };
 
-/* How a layout stores events. The methods return GS_ESTORE, GS_EIO, GS_ECORRUPT or GS_ENOMEM. */
+/* How a layout stores events. The methods return GS_ESTORE, GS_EIO or GS_ECORRUPT. */
 struct gs_pg_event_format {
     /* Prepares for a slice, whose transaction has locked the row of `projection`. */
     int (*begin)(struct gs_pg_projector *projector);
@@ -127,7 +128,7 @@ static inline const struct gs_pg_event_format *gs_pg_event_format(const struct g
 uint32_t gs_pg_vector_length(const struct gs_version_vector *vector);
 uint64_t gs_pg_vector_seq(const struct gs_version_vector *vector, uint32_t origin);
 
-/* Remembers the row of an aggregate. A slice treats one that is not remembered as new. GS_ECORRUPT, GS_ENOMEM. */
+/* Remembers the row of an aggregate. A slice treats one that is not remembered as new. GS_ECORRUPT. */
 int gs_pg_know_aggregate(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
                          uint64_t version, struct gs_slice vector);
 bool gs_pg_knows_aggregate(const struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id);
@@ -146,17 +147,17 @@ struct gs_projection_sink gs_pg_slice_sink(struct gs_pg_slice *slice);
 void gs_pg_slice_close(struct gs_pg_slice *slice);
 
 /* postgres/history.c: a reader that uses the open transaction of a link with the statements of GS_PG_READER. Do not
- * call its methods `begin` and `end`. Returns NULL when out of memory. */
+ * call its methods `begin` and `end`. */
 struct gs_history_reader *gs_pg_reader_new(struct gs_pg_link *link);
 
-/* postgres/project.c: writes the rows of a slice in the open transaction. GS_ESTORE, GS_EIO, GS_ENOMEM. */
+/* postgres/project.c: writes the rows of a slice in the open transaction. GS_ESTORE, GS_EIO. */
 int gs_pg_slice_send(struct gs_pg_slice *slice);
 /* Runs a statement without parameters that returns one number. GS_ECORRUPT, or the link's error. */
 int gs_pg_query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_number);
 
 /* postgres/reindex.c: fills the empty table `aggregates` with the aggregates whose first events were removed, as they
  * were where the log continues. The open transaction must have repeatable reads, because checkpoints replace states.
- * GS_ECORRUPT (a state), GS_ENOMEM, GS_ESTORE, GS_EIO. */
+ * GS_ECORRUPT (a state), GS_ESTORE, GS_EIO. */
 int gs_pg_seed_aggregates(struct gs_pg_projector *projector);
 
 #endif

@@ -146,7 +146,7 @@ static int take_rows(const PGresult *result, struct gs_vector *have, struct gs_b
         }
         gs_buffer_append(records, row.record.bytes, row.record.length);
     }
-    return records->failed;
+    return 0;
 }
 
 struct lacking {
@@ -159,9 +159,6 @@ struct lacking {
 
 static int query_lacking(struct gs_postgres *postgres, struct lacking *lacking, size_t bytes_max) {
     struct gs_pg_parameters parameters = {.count = 0};
-    if (lacking->origins.failed != 0 || lacking->seqs.failed != 0) {
-        return GS_ENOMEM;
-    }
     gs_pg_add_bytes(&parameters, lacking->origins.bytes, lacking->origins.length);
     gs_pg_add_bytes(&parameters, lacking->seqs.bytes, lacking->seqs.length);
     gs_pg_add_number(&parameters, bytes_max < (size_t)INT64_MAX ? bytes_max : (uint64_t)INT64_MAX);
@@ -201,17 +198,11 @@ static int read_lacking(struct gs_postgres *postgres, struct lacking *lacking, s
 int gs_postgres_read_lacking(struct gs_store *store, const struct gs_vector *have, size_t bytes_max,
                              struct gs_buffer *ret_records, uint32_t *ret_count, bool *ret_more) {
     struct lacking lacking = {.result = NULL};
-    if (ret_records->failed != 0) {
-        return ret_records->failed;
-    }
     const size_t length = ret_records->length;
-    int error = gs_vector_copy(&lacking.have, have);
-    if (error == 0) {
-        error = read_lacking(gs_postgres_of(store), &lacking, bytes_max, ret_records, ret_count, ret_more);
-    }
+    gs_vector_copy(&lacking.have, have);
+    int error = read_lacking(gs_postgres_of(store), &lacking, bytes_max, ret_records, ret_count, ret_more);
     if (error != 0) {
         ret_records->length = length;
-        ret_records->failed = 0;
     }
     PQclear(lacking.result);
     gs_vector_close(&lacking.heads);
@@ -243,7 +234,6 @@ int gs_postgres_read_event(struct gs_store *store, const gs_origin *origin, uint
     }
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
-        error = ret_record->failed;
     }
     PQclear(result);
     return error;

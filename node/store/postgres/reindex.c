@@ -42,7 +42,7 @@ static struct gs_slice encode_vector(struct seeding *seeding) {
 
 static int flush_slice(struct seeding *seeding) {
     struct gs_pg_projector *projector = seeding->slice.projector;
-    const int error = seeding->encoded.failed != 0 ? seeding->encoded.failed : gs_pg_slice_send(&seeding->slice);
+    const int error = gs_pg_slice_send(&seeding->slice);
     gs_pg_slice_close(&seeding->slice);
     seeding->slice = (struct gs_pg_slice){.projector = projector};
     return error;
@@ -58,7 +58,7 @@ static int on_state(void *context, const PGresult *row) {
     if (floor == 0) {
         return 0;
     }
-    int error = gs_pg_kept_state(row, type, id, &kept);
+    int error = gs_pg_kept_state(row, 0, type, id, &kept);
     if (error == 0) {
         error =
             gs_projection_vector(&seeding->sink, gs_slice_make(kept.state.bytes, kept.state.length), &seeding->vector);
@@ -113,14 +113,13 @@ static int subtract(struct seeding *seeding, const PGresult *rows, int *row) {
 static int subtract_changes(struct seeding *seeding) {
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *rows = NULL;
-    int error = 0;
-    for (int i = 0; error == 0 && i < COLUMNS; i++) {
-        error = gs_pg_add_array(&parameters, &seeding->changes[i], seeding->change_count,
-                                i <= ID ? GS_PG_OID_TEXT : GS_PG_OID_INT8);
+    for (int i = 0; i < COLUMNS; i++) {
+        gs_pg_add_array(&parameters, &seeding->changes[i], seeding->change_count,
+                        i <= ID ? GS_PG_OID_TEXT : GS_PG_OID_INT8);
         seeding->changes[i].length = 0; /* the parameter retains the bytes */
     }
     seeding->change_count = 0;
-    error = error != 0 ? error : gs_pg_link_run(&seeding->slice.projector->link, "counted_changes", &parameters, &rows);
+    int error = gs_pg_link_run(&seeding->slice.projector->link, "counted_changes", &parameters, &rows);
     for (int row = 0; error == 0 && row < PQntuples(rows);) {
         error = subtract(seeding, rows, &row);
     }

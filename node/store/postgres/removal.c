@@ -60,7 +60,7 @@ static int take_row(const PGresult *rows, struct gs_keep_entries *ret_row) {
         return GS_ECORRUPT;
     }
     gs_buffer_append(&ret_row->entries, entries.bytes, entries.length);
-    return ret_row->entries.failed;
+    return 0;
 }
 
 static int read_ledger(struct gs_store *store, uint64_t after, struct gs_keep_entries *ret_row) {

@@ -51,6 +51,18 @@ static int check_finished(const char *url, struct gs_problem *problem) {
     return error == 0 ? 0 : gs_problem_set(problem, error, NULL, "PostgreSQL: %s", link.trouble);
 }
 
+static int check_empty(const char *url, struct gs_problem *problem) {
+    static const char sql[] =
+        "SELECT FROM pg_namespace n WHERE nspname !~ '^(pg_|information_schema$)' AND (nspname NOT "
+        "IN ('public', 'global_state') OR EXISTS (SELECT FROM pg_class WHERE relnamespace = n.oid))";
+    struct gs_pg_link link = {};
+    int error = gs_pg_link_open(&link, url, "globalstate staging");
+    error =
+        error != 0 ? error : refuse_if(&link, sql, GS_EBUSY, "it is not empty; make one with createdb -T template0");
+    gs_pg_link_close(&link);
+    return error == 0 ? 0 : gs_problem_set(problem, error, nullptr, "the scratch database: %s", link.trouble);
+}
+
 static int start_over(struct gs_pg_link *link) {
     return run_long(link, "DO $$ BEGIN IF " SCHEMA " IS NULL THEN CREATE SCHEMA global_state; END IF; " EMPTY_IF_MARKED
                           "CREATE TABLE " MARK " (); END $$");
@@ -58,7 +70,6 @@ static int start_over(struct gs_pg_link *link) {
 
 int gs_pg_begin_restore(struct gs_postgres *postgres) {
     struct gs_pg_link *link = &postgres->link;
-    struct gs_problem cause = {0};
     if (postgres->epoch > 0) { /* another restore may have emptied the database while the lock was free */
         (void)snprintf(link->trouble, sizeof link->trouble, "the connection was lost");
         return GS_ESTORE;
@@ -69,15 +80,9 @@ int gs_pg_begin_restore(struct gs_postgres *postgres) {
     if (error != 0 || postgres->dump == NULL) {
         return error != 0 ? error : gs_pg_link_command(link, GS_PG_CREATE_MIGRATIONS);
     }
-    error = gs_pg_load_begin(&postgres->load, postgres->url, postgres->dump, &cause);
-    if (postgres->load.could_be_bare && start_over(link) == 0) {
-        gs_pg_load_close(&postgres->load);
-        postgres->load = (struct gs_pg_load){.is_bare = true};
-        gs_restore_warn(&postgres->load.warnings, "", "the rows were loaded without your functions and types: %s",
-                        cause.detail);
-        error = gs_pg_load_begin(&postgres->load, postgres->url, postgres->dump, &cause);
-    }
-    (void)snprintf(link->trouble, sizeof link->trouble, "%.*s", (int)sizeof link->trouble - 1, cause.detail);
+    const int server = PQserverVersion(link->conn) / 10000;
+    error = gs_pg_load_begin(&postgres->load, postgres->url, server, postgres->dump);
+    (void)snprintf(link->trouble, sizeof link->trouble, "%.*s", GS_PG_TROUBLE_MAX - 1, postgres->load.problem.detail);
     return error;
 }
 
@@ -87,7 +92,9 @@ static int add(struct gs_store *store, struct gs_buffer *warnings, struct gs_pro
     struct gs_postgres *postgres = gs_postgres_of(store);
     struct gs_pg_load *load = &postgres->load;
     int error = gs_pg_problem(postgres, gs_pg_layout_analyze(&postgres->link), problem);
-    error = error != 0 || load->archive.count == 0 ? error : gs_pg_load_additions(load, postgres->url, problem);
+    if (error == 0 && load->count > 0 && (error = gs_pg_load_additions(load, postgres->url)) != 0) {
+        return gs_problem_set(problem, error, nullptr, "%s", load->problem.detail);
+    }
     gs_buffer_append(warnings, load->warnings.bytes, load->warnings.length);
     return error;
 }
@@ -106,6 +113,7 @@ static void discard(const char *url) {
 }
 
 const struct gs_restore_methods gs_postgres_restore = {.check_finished = check_finished,
+                                                       .check_empty = check_empty,
                                                        .begin = gs_postgres_open_unfinished,
                                                        .add = add,
                                                        .finish = finish,

@@ -94,9 +94,9 @@ static int add_record(struct rewriting *rewriting, const struct gs_log_row *row,
         gs_pg_put_bytes(&rewriting->elements[CHECKSUMS], gs_slice_make(checksum, sizeof checksum));
         gs_pg_put_bytes(&rewriting->elements[RECORDS], row->record);
         rewriting->record_count++;
-        error = gs_segment_add(&rewriting->records, row);
+        gs_segment_add(&rewriting->records, row);
     }
-    return error == 0 || error == GS_ENOMEM ? error : GS_EINVAL;
+    return error == 0 ? error : GS_EINVAL;
 }
 
 static int add_checked(struct gs_postgres *postgres, struct rewriting *rewriting, uint64_t position,
@@ -124,15 +124,13 @@ static int update(struct gs_postgres *postgres, const struct rewriting *rewritin
     struct gs_buffer arrays[COLUMNS] = {{0}};
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
-    int error = 0;
     for (int i = 0; i < COLUMNS; i++) {
         gs_pg_put_array(&arrays[i], counts[i], types[i]);
         gs_buffer_append(&arrays[i], rewriting->elements[i].bytes, rewriting->elements[i].length);
         gs_pg_add_bytes(&parameters, arrays[i].bytes, arrays[i].length);
-        error = rewriting->elements[i].failed != 0 || arrays[i].failed != 0 ? GS_ENOMEM : error;
     }
     gs_pg_add_number(&parameters, postgres->epoch);
-    error = error != 0 ? error : gs_pg_link_run(&postgres->link, "rewrite", &parameters, &result);
+    int error = gs_pg_link_run(&postgres->link, "rewrite", &parameters, &result);
     PQclear(result);
     for (int i = 0; i < COLUMNS; i++) {
         gs_buffer_close(&arrays[i]);
@@ -190,8 +188,7 @@ int gs_postgres_rewrite_list(struct gs_store *store, struct gs_slice rewrites, c
 int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record) {
     struct gs_buffer list = {0};
     gs_store_rewrite_add(&list, position, record);
-    int error = list.failed != 0 ? list.failed
-                                 : gs_postgres_rewrite_list(store, gs_slice_make(list.bytes, list.length), NULL, 0);
+    int error = gs_postgres_rewrite_list(store, gs_slice_make(list.bytes, list.length), NULL, 0);
     gs_buffer_close(&list);
     return error;
 }

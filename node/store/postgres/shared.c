@@ -67,8 +67,7 @@ static int run(struct gs_shared *base, const struct statement *statement, PGresu
         error = attempt(shared, statement, &result);
     }
     if (error != 0) {
-        error = gs_problem_set(problem, error == GS_ENOMEM ? error : GS_ESTORE, NULL, "PostgreSQL: %s",
-                               shared->link.trouble);
+        error = gs_problem_set(problem, GS_ESTORE, NULL, "PostgreSQL: %s", shared->link.trouble);
     }
     pthread_mutex_unlock(&shared->lock);
     if (error == 0 && ret_result != NULL) {
@@ -143,7 +142,7 @@ static int list_files(struct gs_shared *shared, struct gs_buffer *names, struct 
         gs_buffer_append(names, name, sizeof name);
     }
     PQclear(rows);
-    return error != 0 ? error : names->failed;
+    return error;
 }
 
 static int read_file(struct gs_shared *shared, const char *name, struct gs_buffer *out, struct gs_problem *problem) {
@@ -161,7 +160,6 @@ static int read_file(struct gs_shared *shared, const char *name, struct gs_buffe
         } else if (error == 0) {
             parts = gs_pg_number(result, 0, 0);
             gs_buffer_append(out, PQgetvalue(result, 0, 1), (size_t)PQgetlength(result, 0, 1));
-            error = out->failed;
         }
         PQclear(result);
     }
@@ -261,20 +259,14 @@ static const struct gs_shared_methods methods = {
     .close = close_shared,
 };
 
-int gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared) {
+void gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared) {
     struct pg_shared *shared = calloc(1, sizeof *shared);
     char *copy = strdup(url);
-    if (shared == NULL || copy == NULL) {
-        free(shared);
-        free(copy);
-        return GS_ENOMEM;
-    }
     shared->base.methods = &methods;
     shared->url = copy;
     shared->is_writer = is_writer;
     pthread_mutex_init(&shared->lock, NULL);
     *ret_shared = &shared->base;
-    return 0;
 }
 
 /* The table of release 0.6 has no column for the checksum, which the query then returns as NULL. The query also has the
@@ -306,8 +298,8 @@ static int look_note(void *shared, const char *from, const char *before, struct 
 int gs_postgres_look_notes(const char *url, const struct gs_note_walk *walk, struct gs_problem *problem) {
     struct gs_shared *shared = NULL;
     bool has_table = false;
-    int error = gs_postgres_open_shared(url, false, &shared);
-    error = error != 0 ? error : has_tables(shared, &has_table, problem);
+    gs_postgres_open_shared(url, false, &shared);
+    int error = has_tables(shared, &has_table, problem);
     error = has_table ? gs_note_walk_run(walk, look_note, shared, problem) : error;
     gs_shared_close(shared);
     return error;

@@ -49,10 +49,10 @@ static int drop(struct gs_store *store, const struct gs_state_key *keys, uint32_
         gs_pg_put_text(&ids, keys[i].id);
         gs_pg_put_int8(&versions, keys[i].version);
     }
-    int error = gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &versions, count, GS_PG_OID_INT8);
-    error = error != 0 ? error : run(store, "sweep_states", &parameters, &deleted);
+    gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
+    gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
+    gs_pg_add_array(&parameters, &versions, count, GS_PG_OID_INT8);
+    int error = run(store, "sweep_states", &parameters, &deleted);
     PQclear(deleted);
     gs_buffer_close(&types);
     gs_buffer_close(&ids);
@@ -74,8 +74,8 @@ static int drop_conflicts(struct gs_store *store, struct gs_shard own, const PGr
     if (count == 0) {
         return 0;
     }
-    int error = gs_pg_add_array(&parameters, &numbers, count, GS_PG_OID_INT8);
-    error = error != 0 ? error : run(store, "sweep_conflicts", &parameters, &deleted);
+    gs_pg_add_array(&parameters, &numbers, count, GS_PG_OID_INT8);
+    int error = run(store, "sweep_conflicts", &parameters, &deleted);
     PQclear(deleted);
     gs_buffer_close(&numbers);
     return error;
@@ -101,7 +101,7 @@ static int drop_if_damaged(struct gs_store *store, const struct gs_state_key *ke
     PGresult *row = NULL;
     int error = query(store, "older_state", key, 0, &row);
     if (error == 0 && PQntuples(row) == 1) {
-        error = gs_pg_kept_state(row, key->type, key->id, &kept);
+        error = gs_pg_kept_state(row, 0, key->type, key->id, &kept);
     }
     *bytes += kept.state.length;
     gs_buffer_close(&kept.state);

@@ -45,12 +45,11 @@ static int run(struct gs_state_table *base, const char *sql, const struct gs_pg_
     error = error != 0 ? error : gs_pg_link_run(&table->link, "", parameters, &result);
     if (error == 0 && page != NULL) {
         page->count = 0;
-        for (int i = 0; error == 0 && i < PQntuples(result) && i < GS_STATE_PAGE_ROWS; i++) {
+        for (int i = 0; i < PQntuples(result) && i < GS_STATE_PAGE_ROWS; i++) {
             const size_t length = (size_t)PQgetlength(result, i, 0);
             const void *name = gs_arena_copy(&page->arena, PQgetvalue(result, i, 0), length);
             page->rows[page->count++] =
                 (struct gs_state_row){.name = gs_slice_make(name, length), .stamp = gs_pg_number(result, i, 1)};
-            error = name != NULL ? 0 : GS_ENOMEM;
         }
     }
     PQclear(result);
@@ -76,8 +75,8 @@ static int find_missing(struct gs_state_table *table, struct gs_state_page *page
     for (uint32_t i = 0; i < page->count; i++) {
         gs_pg_put_text(&names, page->rows[i].name);
     }
-    int error = gs_pg_add_array(&parameters, &names, page->count, GS_PG_OID_TEXT);
-    error = error != 0 ? error : run(table, sql, &parameters, page);
+    gs_pg_add_array(&parameters, &names, page->count, GS_PG_OID_TEXT);
+    const int error = run(table, sql, &parameters, page);
     gs_buffer_close(&names);
     return error;
 }
@@ -108,11 +107,10 @@ static int send_rows(struct gs_state_table *table, const struct gs_state_page *p
             gs_pg_put_null(&columns[STATES]);
         }
     }
-    int error = 0;
-    for (int i = 0; error == 0 && i < COLUMNS; i++) {
-        error = gs_pg_add_array(&parameters, &columns[i], page->count, types[i]);
+    for (int i = 0; i < COLUMNS; i++) {
+        gs_pg_add_array(&parameters, &columns[i], page->count, types[i]);
     }
-    error = error != 0 ? error : run(table, write_sql, &parameters, NULL);
+    int error = run(table, write_sql, &parameters, NULL);
     for (int i = 0; i < COLUMNS; i++) {
         gs_buffer_close(&columns[i]);
     }
@@ -138,9 +136,6 @@ static void close_table(struct gs_state_table *table) {
 
 struct gs_state_table *gs_postgres_open_state_table(const char *url) {
     struct pg_table *table = calloc(1, sizeof *table);
-    if (table == NULL) {
-        return NULL;
-    }
     table->base = (struct gs_state_table){list, find_missing, write_page, close_table, table->link.trouble};
     table->url = url;
     table->link.fails_fast = true; /* a node that stops waits for the statement */

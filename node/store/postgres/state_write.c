@@ -42,13 +42,11 @@ static void put_key(struct rows *rows, const struct gs_keep_state *state, uint64
 }
 
 /* Turns the columns up to `last` into arrays, which `parameters` borrows. */
-static int bind_rows(struct rows *rows, enum column last, struct gs_pg_parameters *parameters) {
-    int error = 0;
-    for (int i = 0; error == 0 && i <= (int)last; i++) {
+static void bind_rows(struct rows *rows, enum column last, struct gs_pg_parameters *parameters) {
+    for (int i = 0; i <= (int)last; i++) {
         const uint32_t type = i <= ID ? GS_PG_OID_TEXT : i >= HASH && i <= BODY ? GS_PG_OID_BYTEA : GS_PG_OID_INT8;
-        error = gs_pg_add_array(parameters, &rows->columns[i], rows->count, type);
+        gs_pg_add_array(parameters, &rows->columns[i], rows->count, type);
     }
-    return error;
 }
 
 /* One row for each state, in their order: an array of the stored versions, and the body of the newest. */
@@ -60,9 +58,9 @@ static int find_stored(struct gs_pg_link *link, const struct gs_keep *keep, PGre
         put_key(&keys, &keep->states[i], keep->states[i].version);
         gs_pg_put_int8(&needs_body, gs_state_row_has_body(&keep->states[i], INLINE_MAX));
     }
-    int error = bind_rows(&keys, VERSION, &parameters);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &needs_body, keep->count, GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_link_run(link, "stored_states", &parameters, ret_found);
+    bind_rows(&keys, VERSION, &parameters);
+    gs_pg_add_array(&parameters, &needs_body, keep->count, GS_PG_OID_INT8);
+    int error = gs_pg_link_run(link, "stored_states", &parameters, ret_found);
     close_rows(&keys);
     gs_buffer_close(&needs_body);
     return error;
@@ -75,8 +73,8 @@ static struct gs_slice value_of(const PGresult *found, uint32_t row, int column)
     return gs_slice_make(PQgetvalue(found, (int)row, column), (size_t)PQgetlength(found, (int)row, column));
 }
 
-static int add_change(struct changes *changes, const struct gs_base *base, const struct gs_keep_state *state,
-                      struct gs_slice versions, struct gs_slice body) {
+static void add_change(struct changes *changes, const struct gs_base *base, const struct gs_keep_state *state,
+                       struct gs_slice versions, struct gs_slice body) {
     uint64_t stored[GS_STATE_ROW_VERSIONS] = {0};
     for (size_t i = 0; i < GS_STATE_ROW_VERSIONS && ARRAY_HEADER_SIZE + 12 * (i + 1) <= versions.length; i++) {
         stored[i] = gs_get_be(versions.bytes + ARRAY_HEADER_SIZE + 12 * i + 4, 8); /* after the element's length */
@@ -88,9 +86,9 @@ static int add_change(struct changes *changes, const struct gs_base *base, const
     }
     struct gs_state_row row;
     struct rows *rows = updates ? &changes->updated : &changes->added;
-    int error = gs_state_row_make(state, INLINE_MAX, updates ? body : (struct gs_slice){0}, &row);
-    if (error == 0 && row.compressed.length >= PADDED_MIN && row.compressed.length < PADDED_LENGTH) {
-        error = gs_body_pad(&row.compressed, PADDED_LENGTH);
+    gs_state_row_make(state, INLINE_MAX, updates ? body : (struct gs_slice){0}, &row);
+    if (row.compressed.length >= PADDED_MIN && row.compressed.length < PADDED_LENGTH) {
+        gs_body_pad(&row.compressed, PADDED_LENGTH);
         row.new_body = gs_slice_make(row.compressed.bytes, row.compressed.length);
     }
     put_key(rows, state, state->version);
@@ -106,7 +104,6 @@ static int add_change(struct changes *changes, const struct gs_base *base, const
     }
     gs_pg_put_int8(&rows->columns[REPLACED], replaced);
     gs_state_row_close(&row);
-    return error;
 }
 
 static int send_rows(struct gs_pg_link *link, const char *name, struct rows *rows, enum column last) {
@@ -114,8 +111,8 @@ static int send_rows(struct gs_pg_link *link, const char *name, struct rows *row
     if (rows->count == 0) {
         return 0;
     }
-    return bind_rows(rows, last, &parameters) == 0 ? gs_pg_link_send(link, name, &parameters)
-                                                   : gs_pg_link_lose(link, gs_error_message(GS_ENOMEM));
+    bind_rows(rows, last, &parameters);
+    return gs_pg_link_send(link, name, &parameters);
 }
 
 static int send_renewed_marks(struct gs_pg_link *link, const struct gs_keep *keep) {
@@ -129,11 +126,10 @@ static int send_renewed_marks(struct gs_pg_link *link, const struct gs_keep *kee
         const size_t size = state->marks.known ? gs_kept_marks_write(state, marks) : 0;
         gs_pg_put_bytes(&rows.columns[MARKS], gs_slice_make(marks, size));
     }
-    int error = bind_rows(&rows, VERSION, &parameters);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &rows.columns[HASH], rows.count, GS_PG_OID_BYTEA);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &rows.columns[MARKS], rows.count, GS_PG_OID_BYTEA);
-    error =
-        error == 0 ? gs_pg_link_send(link, "renew_marks", &parameters) : gs_pg_link_lose(link, gs_error_message(error));
+    bind_rows(&rows, VERSION, &parameters);
+    gs_pg_add_array(&parameters, &rows.columns[HASH], rows.count, GS_PG_OID_BYTEA);
+    gs_pg_add_array(&parameters, &rows.columns[MARKS], rows.count, GS_PG_OID_BYTEA);
+    int error = gs_pg_link_send(link, "renew_marks", &parameters);
     close_rows(&rows);
     return error;
 }
@@ -143,7 +139,7 @@ int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const
     PGresult *found = NULL;
     int error = base != NULL && keep->count > 0 ? find_stored(link, keep, &found) : 0;
     for (uint32_t i = 0; error == 0 && i < keep->count; i++) {
-        error = add_change(&changes, base, &keep->states[i], value_of(found, i, 0), value_of(found, i, 1));
+        add_change(&changes, base, &keep->states[i], value_of(found, i, 0), value_of(found, i, 1));
     }
     PQclear(found);
     if (error == 0 && PQenterPipelineMode(link->conn) == 0) {

@@ -22,11 +22,16 @@
     "$6::bytea[], $7::bytea[], $8::bytea[], $9::bytea[]"
 #define UP_TO_VERSION \
     "FROM aggregate_states WHERE type = n.type AND id = n.id AND version <= n.version ORDER BY version DESC"
+#define NAMED_AGGREGATE "FROM aggregates WHERE type = $1::text AND id = $2::text"
+#define ENTRIES(number, order)                                                                                        \
+    "SELECT version, position, event, clock FROM event_store WHERE aggregate = " number " AND version >= $3::bigint " \
+    "AND version <= $4::bigint ORDER BY version " order " LIMIT $5::bigint"
 
 const struct gs_pg_statement gs_pg_plain_statements[] = {
     {"append",
      "INSERT INTO delta_log (position, origin, first_seq, last_seq, checksum, record, epoch) "
-     "SELECT $1::bigint, $2::bytea, $3::bigint, $4::bigint, $5::bytea, $6::bytea, epoch FROM lease "
+     "SELECT unnest($1::bigint[]), unnest($2::bytea[]), unnest($3::bigint[]), unnest($4::bigint[]), "
+     "unnest($5::bytea[]), unnest($6::bytea[]), epoch FROM lease "
      "WHERE epoch = $7::bigint AND pg_backend_pid() = $8::bigint AND xmin::text::bigint = $9::bigint",
      GS_PG_WRITER},
     {"put_note",
@@ -254,6 +259,16 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "($3::bytea = '' OR $3::bytea = (SELECT checksum FROM delta_log WHERE position = $2::bigint))",
      GS_PG_PROJECTOR},
 
+    {"rows_at",
+     "SELECT " ROW_COLUMNS ", (SELECT list FROM event_versions WHERE position = page.position) FROM (SELECT found.*, "
+     "sum(octet_length(record)) OVER (ORDER BY n) - octet_length(record) AS before FROM unnest($1::bigint[]) WITH "
+     "ORDINALITY AS wanted(at, n), LATERAL (SELECT * FROM delta_log WHERE position = at OFFSET 0) AS found) AS page "
+     "WHERE before < 1048576",
+     GS_PG_READER},
+    {"state_until",
+     "SELECT version FROM aggregate_states WHERE type = $1::text AND id = $2::text AND updated <= $3::bigint "
+     "ORDER BY version DESC LIMIT 1",
+     GS_PG_READER},
     {"extent",
      "SELECT greatest((SELECT max(position) FROM delta_log), (SELECT max(position) FROM log_base), 0), "
      "(SELECT position FROM projection)",
@@ -266,15 +281,28 @@ const struct gs_pg_statement gs_pg_plain_statements[] = {
      "WHERE before < $3::bigint ORDER BY position",
      GS_PG_READER},
     {"versions", "SELECT list FROM event_versions WHERE position = $1::bigint", GS_PG_READER},
+    {"lists_between",
+     "SELECT position, list FROM event_versions WHERE position BETWEEN $1::bigint AND $2::bigint ORDER BY position",
+     GS_PG_PROJECTOR | GS_PG_READER},
     {"state", GS_PG_STATE, GS_PG_READER},
-    {"aggregate", "SELECT number, version FROM aggregates WHERE type = $1::text AND id = $2::text", GS_PG_READER},
-    {"entries_up",
-     "SELECT version, position, event, clock FROM event_store WHERE aggregate = $1::bigint AND version >= $2::bigint "
-     "AND version <= $3::bigint ORDER BY version LIMIT $4::bigint",
+    /* The newest state up to each version, or three for the greatest bigint. `state` is NULL if it exceeds $4 bytes. In
+     * a store of an earlier release, `body` names the outer NULL. */
+    {"states_of_keys",
+     "SELECT found.version, position, updated, hash, CASE WHEN fits THEN state END, CASE WHEN fits THEN "
+     "bytea(found.body) END AS body, place FROM (SELECT NULL::bytea AS body) AS absent, unnest($1::text[], $2::text[], "
+     "$3::bigint[]) WITH ORDINALITY AS n(type, id, version, place), LATERAL (SELECT * FROM (SELECT version, position, "
+     "updated, hash, state, body, octet_length(state) + coalesce(octet_length(body), 0) <= $4::bigint AS "
+     "fits " UP_TO_VERSION
+     " LIMIT 3) AS newest LIMIT CASE n.version WHEN 9223372036854775807 THEN 3 ELSE 1 END) AS found "
+     "ORDER BY place, found.version DESC",
      GS_PG_READER},
-    {"entries_down",
-     "SELECT version, position, event, clock FROM event_store WHERE aggregate = $1::bigint AND version >= $2::bigint "
-     "AND version <= $3::bigint ORDER BY version DESC LIMIT $4::bigint",
+    {"aggregate", "SELECT version " NAMED_AGGREGATE, GS_PG_READER},
+    {"entries_up", ENTRIES("(SELECT number " NAMED_AGGREGATE ")", "ASC"), GS_PG_READER},
+    {"entries_down", ENTRIES("(SELECT number " NAMED_AGGREGATE ")", "DESC"), GS_PG_READER},
+    {"entries_of_keys",
+     "SELECT e.*, a.version, place FROM unnest($1::text[], $2::text[]) WITH ORDINALITY AS n(type, id, place) "
+     "CROSS JOIN LATERAL (SELECT number, version FROM aggregates WHERE type = n.type AND id = n.id LIMIT 1) AS a "
+     "LEFT JOIN LATERAL (" ENTRIES("a.number", "ASC") ") AS e ON true ORDER BY place, e.version",
      GS_PG_READER},
     {NULL, NULL, 0},
 };

@@ -86,7 +86,7 @@ static int read_run(struct gs_pg_link *link, uint64_t end, struct run *run) {
             run->bytes += (size_t)PQgetlength(rows, i, 5);
             error = gs_pg_row_load(rows, i, &row);
             error = error != 0 ? error : add_record(run, row.record);
-            if (error != 0 && error != GS_ENOMEM) {
+            if (error != 0) {
                 add_key(run, ANY_SUBJECT);
                 error = 0;
             }
@@ -111,8 +111,8 @@ static int add_run(struct gs_pg_projector *projector, uint64_t after, uint64_t l
     gs_pg_add_number(&parameters, after);
     gs_pg_add_number(&parameters, run.last);
     gs_pg_add_number(&parameters, oldest);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &run.positions, run.count, GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &run.keys, run.count, GS_PG_OID_INT8);
+    gs_pg_add_array(&parameters, &run.positions, run.count, GS_PG_OID_INT8);
+    gs_pg_add_array(&parameters, &run.keys, run.count, GS_PG_OID_INT8);
     error = error != 0 ? error : gs_pg_link_run(link, "add_subject_run", &parameters, &result);
     PQclear(result);
     gs_buffer_close(&run.positions);

@@ -5,7 +5,7 @@
 #include "node/store/log_subjects.h"
 #include "node/store/postgres/project.h"
 
-/* Adds a run if one is due, and then sets `*ret_more`. Errors as gs_pg_link_command, and GS_ENOMEM. */
+/* Adds a run if one is due, and then sets `*ret_more`. Errors as gs_pg_link_command. */
 int gs_pg_subjects_extend(struct gs_pg_projector *projector, bool *ret_more);
 /* Makes a record a candidate for every subject. Errors as gs_pg_link_command. */
 int gs_pg_subjects_doubt(struct gs_pg_link *link, uint64_t position);

@@ -54,14 +54,11 @@ static int flush_cuts(struct step *step) {
     }
     make_array(&step->types, step->cut_count, GS_PG_OID_TEXT, &arrays[0]);
     make_array(&step->ids, step->cut_count, GS_PG_OID_TEXT, &arrays[1]);
-    int error = arrays[0].failed != 0 ? arrays[0].failed : arrays[1].failed;
-    if (error == 0) {
-        gs_pg_add_bytes(&parameters, arrays[0].bytes, arrays[0].length);
-        gs_pg_add_bytes(&parameters, arrays[1].bytes, arrays[1].length);
-        gs_pg_add_number(&parameters, step->floor);
-        error = gs_pg_add_array(&parameters, &step->needs, step->cut_count, GS_PG_OID_INT8);
-        error = error != 0 ? error : gs_pg_link_run(link, "cut", &parameters, &result);
-    }
+    gs_pg_add_bytes(&parameters, arrays[0].bytes, arrays[0].length);
+    gs_pg_add_bytes(&parameters, arrays[1].bytes, arrays[1].length);
+    gs_pg_add_number(&parameters, step->floor);
+    gs_pg_add_array(&parameters, &step->needs, step->cut_count, GS_PG_OID_INT8);
+    int error = gs_pg_link_run(link, "cut", &parameters, &result);
     if (error == 0 && (gs_pg_number(result, 0, 0) != step->cut_count || gs_pg_number(result, 0, 1) != 0)) {
         (void)snprintf(link->trouble, sizeof link->trouble,
                        "records up to %llu cannot be removed: no checkpointed state covers all events of an aggregate",
@@ -84,11 +81,8 @@ static int flush_drops(struct step *step) {
         return 0;
     }
     make_array(&step->drops, step->drop_count, GS_PG_OID_INT8, &array);
-    int error = array.failed;
-    if (error == 0) {
-        gs_pg_add_bytes(&parameters, array.bytes, array.length);
-        error = gs_pg_link_run(&step->postgres->link, "drop_records", &parameters, &result);
-    }
+    gs_pg_add_bytes(&parameters, array.bytes, array.length);
+    int error = gs_pg_link_run(&step->postgres->link, "drop_records", &parameters, &result);
     PQclear(result);
     gs_buffer_close(&array);
     return error != 0 ? error : gs_pg_segments_change(&step->postgres->link, &step->removals);
@@ -99,16 +93,15 @@ static int find_states(void *context, struct gs_truncate_need *needs, uint32_t c
     struct gs_buffer columns[3] = {{0}, {0}, {0}};
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *found = NULL;
-    int error = 0;
     for (uint32_t i = 0; i < count; i++) {
         gs_pg_put_text(&columns[0], needs[i].type);
         gs_pg_put_text(&columns[1], needs[i].id);
         gs_pg_put_int8(&columns[2], needs[i].position);
     }
-    for (int i = 0; error == 0 && i < 3; i++) {
-        error = gs_pg_add_array(&parameters, &columns[i], count, i < 2 ? GS_PG_OID_TEXT : GS_PG_OID_INT8);
+    for (int i = 0; i < 3; i++) {
+        gs_pg_add_array(&parameters, &columns[i], count, i < 2 ? GS_PG_OID_TEXT : GS_PG_OID_INT8);
     }
-    error = error != 0 ? error : gs_pg_link_run(&step->postgres->link, "states_since", &parameters, &found);
+    int error = gs_pg_link_run(&step->postgres->link, "states_since", &parameters, &found);
     for (uint32_t i = 0; error == 0 && i < count; i++) {
         needs[i].state_position = gs_pg_number(found, (int)i, 0);
     }
@@ -127,15 +120,15 @@ static int cut(void *context, struct gs_slice type, struct gs_slice id, uint64_t
     gs_pg_put_text(&step->ids, id);
     gs_pg_put_int8(&step->needs, needs_state ? 1 : 0);
     step->cut_count++;
-    return error != 0 ? error : step->types.failed != 0 ? step->types.failed : step->ids.failed;
+    return error;
 }
 
 static int drop(void *context, uint64_t position) {
     struct step *step = context;
     gs_pg_put_int8(&step->drops, position);
     step->drop_count++;
-    return step->drops.failed != 0 ? step->drops.failed
-                                   : gs_segment_add(&step->removals, &(struct gs_log_row){.position = position});
+    gs_segment_add(&step->removals, &(struct gs_log_row){.position = position});
+    return 0;
 }
 
 static int set_base(void *context, const struct gs_base *base) {
@@ -218,5 +211,6 @@ int gs_postgres_truncate(struct gs_store *store, const struct gs_truncation *tru
         store->log_base = base;
     }
     postgres->projector.needs_tidying = true;
-    return gs_truncated_describe(&store->log_base, ret_truncated);
+    gs_truncated_describe(&store->log_base, ret_truncated);
+    return 0;
 }

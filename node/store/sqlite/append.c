@@ -182,7 +182,7 @@ int gs_sqlite_commit(struct gs_store *store, struct gs_slice records, uint32_t c
     }
     int error = has_records ? gs_chain_check(&sqlite->chain, records, count) : 0;
     if (error != 0) {
-        return error == GS_ENOMEM ? GS_ESTORE : error;
+        return error;
     }
     error = gs_sqlite_checkpoint_if_due(sqlite);
     if (error == 0) {
@@ -192,8 +192,8 @@ int gs_sqlite_commit(struct gs_store *store, struct gs_slice records, uint32_t c
         error = gs_sqlite_watch(store);
     }
     for (const struct gs_note_change *at = notes->first; at != NULL && error == 0; at = at->next) {
-        sqlite->has_removed_values |=
-            at->bytes.length == 0 && gs_note_kind_of(at->name)->erasure != GS_NOTE_WITHOUT_VALUES;
+        /* The core can remove erased data from a note after the erasure's own scrub. */
+        sqlite->has_removed_values |= gs_note_kind_of(at->name)->erasure != GS_NOTE_WITHOUT_VALUES;
     }
     if (error == 0 && has_records) {
         sqlite->next_position += sqlite->chain.link_count;

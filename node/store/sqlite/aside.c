@@ -1,4 +1,5 @@
-/* Removes erased data from the copies of the log that releases up to 0.8 have set aside. */
+/* This code exists only for old data: it reads the copies of the log that releases up to 0.8 have set aside, and
+ * runs during each erasure to remove the erased data from them. */
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 
@@ -81,7 +82,7 @@ static int strip_next(sqlite3 *db, sqlite3_stmt *next, const struct gs_aside_rem
         *bytes += error == 0 ? row.record.length : (size_t)sqlite3_column_bytes(next, 5);
         error = error != 0 ? error : removal->strip(removal->context, row.record, &stripped);
         stripped.length = error == 0 ? stripped.length : 0;
-        result = error == GS_ENOMEM ? SQLITE_NOMEM : SQLITE_OK;
+        result = SQLITE_OK;
     }
     (void)sqlite3_reset(next); /* repeats the error of the step */
     if (stripped.length > 0) {

@@ -28,12 +28,10 @@ int gs_sqlite_write_base(struct gs_sqlite *sqlite, const struct gs_base *base) {
     sqlite3_stmt *statement = NULL;
     struct gs_buffer bytes = {0};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    int result = gs_base_write(base, &bytes) == 0 ? SQLITE_OK : SQLITE_NOMEM;
-    if (result == SQLITE_OK) {
-        gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
-        result = sqlite3_prepare_v2(sqlite->db, "INSERT OR REPLACE INTO log_base VALUES (1, ?1, ?2, ?3)", -1,
-                                    &statement, NULL);
-    }
+    gs_base_write(base, &bytes);
+    gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
+    int result =
+        sqlite3_prepare_v2(sqlite->db, "INSERT OR REPLACE INTO log_base VALUES (1, ?1, ?2, ?3)", -1, &statement, NULL);
     if (result == SQLITE_OK) {
         result = sqlite3_bind_int64(statement, 1, (int64_t)base->position);
     }
@@ -96,9 +94,9 @@ int gs_sqlite_install(struct gs_store *store, const struct gs_base *base, gs_sto
     if (sqlite->next_position != 1 || base->position == 0) {
         return GS_EINVAL;
     }
-    int error = gs_base_copy(&copy, base);
-    error = error == 0 ? gs_vector_copy(&heads, &base->heads) : error;
-    error = error == 0 ? write_all(sqlite, base, next, context) : error;
+    gs_base_copy(&copy, base);
+    gs_vector_copy(&heads, &base->heads);
+    int error = write_all(sqlite, base, next, context);
     if (error != 0) {
         gs_base_close(&copy);
         gs_vector_close(&heads);

@@ -81,7 +81,7 @@ int gs_sqlite_rewrite_wal(struct gs_sqlite *sqlite) {
     const char *path = sqlite3_filename_wal(sqlite3_db_filename(sqlite->db, NULL));
     uint8_t *chunk = malloc(CHUNK_BYTES);
     int fd = open(path, O_RDWR | O_CLOEXEC); /* SQLite locks the database and the index of the WAL, not the WAL */
-    int result = chunk == NULL ? SQLITE_NOMEM : fd < 0 ? SQLITE_CANTOPEN : rewrite(fd, chunk);
+    int result = fd < 0 ? SQLITE_CANTOPEN : rewrite(fd, chunk);
     if (fd >= 0) {
         close(fd);
     }

@@ -4,7 +4,6 @@
 
 #include <string.h>
 
-/* Returns 0 or GS_ENOMEM. */
 static int load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_stored_row *ret_row) {
     struct gs_log_row row;
     ret_row->position = (uint64_t)sqlite3_column_int64(statement, 0);
@@ -19,7 +18,8 @@ static int load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_s
     const void *record = sqlite3_column_blob(statement, 5);
     ret_row->record = gs_slice_make(record, record != NULL ? (size_t)sqlite3_column_bytes(statement, 5) : 0);
     if (error == GS_ECORRUPT) { /* the damage may be in another column */
-        return gs_value_expand(&ret_row->record, GS_RECORD_BYTES_MAX, room) == GS_ENOMEM ? GS_ENOMEM : 0;
+        (void)gs_value_expand(&ret_row->record, GS_RECORD_BYTES_MAX, room);
+        return 0;
     }
     ret_row->record = error == 0 ? row.record : ret_row->record;
     return error;

@@ -25,6 +25,7 @@ enum statement {
     ORIGIN_RECORD,
     STATE,
     INDEXED_STATE,
+    STATE_UNTIL,
     NEWEST_ENTRIES,
     STATEMENT_COUNT
 };
@@ -51,6 +52,8 @@ static const char *const texts[STATEMENT_COUNT] = {
               "version <= ?3 ORDER BY version DESC LIMIT 1",
     [INDEXED_STATE] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND position <= "
                       "?3 ORDER BY version DESC LIMIT 1",
+    [STATE_UNTIL] = "SELECT version FROM aggregate_states WHERE type = ?1 AND id = ?2 AND updated <= ?3 ORDER BY "
+                    "version DESC LIMIT 1",
     [NEWEST_ENTRIES] = "SELECT version, position FROM aggregate_events WHERE aggregate = ?1 ORDER BY version DESC",
 };
 
@@ -157,7 +160,6 @@ static int take_record(sqlite3_stmt *statement, struct gs_buffer *ret_record, ui
     int error = gs_sqlite_row_load(statement, &room, &row);
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
-        error = ret_record->failed;
     }
     gs_buffer_close(&room);
     if (error == 0 && ret_position != NULL) {
@@ -181,7 +183,6 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
     int error = of_index(reader_of(base), step(statement, sqlite3_bind_int64(statement, 1, (int64_t)position)));
     if (error == 0) {
         gs_buffer_append(ret_list, sqlite3_column_blob(statement, 0), (size_t)sqlite3_column_bytes(statement, 0));
-        error = ret_list->failed;
     }
     release(statement);
     return error;
@@ -191,10 +192,8 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
 static int load_origins(struct reader *reader, uint32_t number) {
     sqlite3_stmt *statement = reader->statements[ORIGIN];
     for (uint32_t next = reader->origin_count + 1; next <= number; next++) {
-        if (gs_array_grow(NULL, &reader->origins, reader->origin_count, &reader->origin_capacity, 8,
-                          sizeof *reader->origins) != 0) {
-            return GS_ENOMEM;
-        }
+        gs_array_grow(NULL, &reader->origins, reader->origin_count, &reader->origin_capacity, 8,
+                      sizeof *reader->origins);
         int error = step(statement, sqlite3_bind_int64(statement, 1, next));
         if (error == 0 && sqlite3_column_bytes(statement, 0) != GS_ORIGIN_SIZE) {
             error = GS_ECORRUPT;
@@ -387,6 +386,20 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     return error;
 }
 
+static int state_until(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, gs_hlc clock,
+                       uint64_t *ret_version) {
+    sqlite3_stmt *statement = reader_of(base)->statements[STATE_UNTIL];
+    *ret_version = 0;
+    if (statement == NULL) {
+        return 0;
+    }
+    const int bound = sqlite3_bind_int64(statement, 3, clamp(clock));
+    const int error = step(statement, bound == SQLITE_OK ? bind_names(statement, type, id) : bound);
+    *ret_version = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
+    release(statement);
+    return error == GS_ENOTFOUND ? 0 : error;
+}
+
 /* The statement is not prepared with the others, because stores of earlier releases lack the column. */
 static int removed_version(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id,
                            uint64_t *ret_version, bool *ret_is_unsealed) {
@@ -469,6 +482,7 @@ static const struct gs_history_methods methods = {
     .origin = origin,
     .version = version,
     .entries = entries,
+    .state_until = state_until,
     .origin_record = origin_record,
     .state = state,
     .removed_version = removed_version,
@@ -489,9 +503,6 @@ int gs_sqlite_open_history(struct gs_store *store, struct gs_history_reader **re
 
 int gs_sqlite_look(const char *path, struct gs_history_reader **ret_reader) {
     struct reader *reader = calloc(1, sizeof *reader);
-    if (reader == NULL) {
-        return GS_ENOMEM;
-    }
     reader->base.methods = &methods;
     int result = sqlite3_open_v2(path, &reader->db, SQLITE_OPEN_READONLY | SQLITE_OPEN_NOMUTEX, NULL);
     if (result == SQLITE_OK) {

@@ -107,7 +107,7 @@ struct gs_sqlite {
     uint64_t merging_number; /* of the aggregate whose entries are being merged */
     int wal_pages;           /* in the WAL after the last commit */
     uint64_t watches;        /* since the last commit */
-    bool has_removed_values; /* the files may still contain a deleted note with values, so a scrub is due */
+    bool has_removed_values; /* the files may still contain old values of a note, so a scrub is due */
     bool has_large_row;      /* in the WAL: a large event or state */
     int pinned_pages;        /* that readers kept the last gs_sqlite_checkpoint_beyond from moving */
     struct gs_file_identity database, wal;
@@ -119,8 +119,8 @@ struct gs_sqlite {
 struct gs_sqlite *gs_sqlite_of(struct gs_store *store);
 
 /* sqlite/row.c */
-/* The row on which `statement` stands, if its checksum matches; its record lives until the statement moves or
- * `room` changes. A compressed record is expanded into `room`, which the caller closes. GS_ECORRUPT, GS_ENOMEM. */
+/* The row on which `statement` stands, if its checksum matches; its record lives until the statement moves or `room`
+ * changes. A compressed record is expanded into `room`, which the caller closes. GS_ECORRUPT. */
 int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_log_row *ret_row);
 /* Returns the row as it is stored, which its checksum covers. A record of large events is compressed into `room`, which
  * the caller closes. */
@@ -302,8 +302,7 @@ int gs_sqlite_inspect(struct gs_store *store, uint64_t after, uint32_t rows_max,
                       uint64_t *ret_last);
 int gs_sqlite_heal(struct gs_store *store, const uint64_t *positions, const struct gs_slice *records, uint32_t count);
 
-/* sqlite/state.c: the row (version, position, updated, hash, state) on which `statement` stands. GS_ECORRUPT,
- * GS_ENOMEM. */
+/* sqlite/state.c: the row (version, position, updated, hash, state) on which `statement` stands. GS_ECORRUPT. */
 int gs_sqlite_state_load(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice id,
                          struct gs_kept_state *ret_state);
 

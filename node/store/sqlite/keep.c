@@ -241,9 +241,6 @@ static int visit_state(const struct visiting *visiting, sqlite3_stmt *statement,
     gs_buffer_append(&held->names, type.bytes, type.length);
     gs_buffer_append(&held->names, id.bytes, id.length);
     gs_buffer_append(&held->names, marks.bytes, marks.length);
-    if (held->names.failed != 0) {
-        return held->names.failed;
-    }
     held->full = true;
     held->state = (struct gs_keep_state){.type = gs_slice_make(held->names.bytes, type.length),
                                          .id = gs_slice_make(held->names.bytes + type.length, id.length),

@@ -104,7 +104,7 @@ static int write_parts(struct gs_sqlite *sqlite, const struct step *step, struct
                        (const uint64_t[]){gs_pending_sealed_at(sqlite->pending)}, 1);
         }
         if (error != 0) {
-            return error == GS_ENOMEM ? SQLITE_NOMEM : SQLITE_CORRUPT;
+            return SQLITE_CORRUPT;
         }
         result = write_part(sqlite, &part, events);
     }
@@ -132,8 +132,10 @@ int gs_sqlite_merge(struct gs_sqlite *sqlite, uint64_t entries_max) {
     if (sqlite->failed || !gs_sqlite_merge_is_due(sqlite)) {
         return sqlite->failed ? GS_EIO : 0;
     }
-    int error = gs_pending_is_merging(sqlite->pending) ? 0 : gs_pending_seal(sqlite->pending, sqlite->indexed);
-    error = error == 0 ? gs_sqlite_checkpoint_if_due(sqlite) : error;
+    if (!gs_pending_is_merging(sqlite->pending)) {
+        gs_pending_seal(sqlite->pending, sqlite->indexed);
+    }
+    int error = gs_sqlite_checkpoint_if_due(sqlite);
     if (error != 0) {
         return error;
     }

@@ -218,11 +218,7 @@ static int open_store(const char *path, bool is_restoring, struct gs_store **ret
         return error;
     }
     struct gs_sqlite *sqlite = calloc(1, sizeof *sqlite);
-    struct gs_pending *pending = sqlite != NULL ? gs_pending_new() : NULL;
-    if (pending == NULL) {
-        free(sqlite);
-        return gs_problem_set(problem, GS_ENOMEM, NULL, "%s: not enough memory to open the store", path);
-    }
+    struct gs_pending *pending = gs_pending_new();
     sqlite->base.methods = &sqlite_methods;
     sqlite->lock_fd = -1;
     sqlite->pending = pending;

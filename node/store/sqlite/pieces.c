@@ -52,7 +52,7 @@ int gs_sqlite_write_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state 
         gs_pieces_split(&rest, list, &pieces);
         result = add(sqlite, &(struct adding){.state = state, .pieces = &pieces});
     }
-    return list->failed != 0 ? SQLITE_NOMEM : result;
+    return result;
 }
 
 int gs_sqlite_hold_pieces(struct gs_sqlite *sqlite, const struct gs_keep_state *state) {
@@ -85,8 +85,8 @@ int gs_sqlite_join_pieces(sqlite3 *db, struct gs_slice list, struct gs_buffer *o
         result = result == SQLITE_OK ? sqlite3_reset(find) : result; /* repeats the error of the step */
     }
     (void)sqlite3_finalize(find);
-    if (result != SQLITE_OK || out->failed != 0) {
-        return out->failed != 0 ? out->failed : gs_sqlite_error(result);
+    if (result != SQLITE_OK) {
+        return gs_sqlite_error(result);
     }
     return gs_pieces_make(list, gs_slice_make(out->bytes, out->length)) ? 0 : GS_ECORRUPT;
 }

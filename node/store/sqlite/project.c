@@ -146,12 +146,12 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
                 struct gs_version_vector *ret_vector) {
     struct slice *slice = context;
     struct gs_pending_row row;
-    int error = gs_pending_touch(slice->sqlite->pending, type, id, ret_handle, &row);
-    if (error == 0 && row.version == 0 && gs_row_cache_get(&slice->sqlite->rows, type, id, &row)) {
+    gs_pending_touch(slice->sqlite->pending, type, id, ret_handle, &row);
+    if (row.version == 0 && gs_row_cache_get(&slice->sqlite->rows, type, id, &row)) {
         gs_pending_set_number(slice->sqlite->pending, *ret_handle, row.number);
     }
-    if (error != 0 || row.version == 0) {
-        return error != 0 ? error : load_row(slice, type, id, *ret_handle, ret_version, ret_vector);
+    if (row.version == 0) {
+        return load_row(slice, type, id, *ret_handle, ret_version, ret_vector);
     }
     *ret_version = row.version;
     return gs_version_vector_read(&row.vector, ret_vector);
@@ -159,7 +159,8 @@ static int load(void *context, struct gs_slice type, struct gs_slice id, uint64_
 
 static int add_event(void *context, uint64_t handle, const struct gs_history_entry *entry) {
     struct slice *slice = context;
-    return gs_pending_add(slice->sqlite->pending, handle, entry);
+    gs_pending_add(slice->sqlite->pending, handle, entry);
+    return 0;
 }
 
 static int add_versions(void *context, uint64_t position, struct gs_slice list) {

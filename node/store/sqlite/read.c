@@ -102,7 +102,6 @@ static int lacking_read(void *context, const gs_origin *origin, const struct gs_
     }
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
-        error = ret_record->failed;
     }
     gs_buffer_close(&room);
     (void)sqlite3_reset(statement); /* repeats the error of the step */
@@ -150,7 +149,6 @@ int gs_sqlite_read_event(struct gs_store *store, const gs_origin *origin, uint64
     }
     if (error == 0) {
         gs_buffer_append(ret_record, row.record.bytes, row.record.length);
-        error = ret_record->failed;
     }
     gs_buffer_close(&room);
     (void)sqlite3_reset(event); /* repeats the error of the step */

@@ -66,7 +66,7 @@ static int subtract(struct seeding *seeding, const struct gs_event_change *chang
     seeding->encoded.length = 0;
     gs_version_vector_write(vector, &seeding->encoded);
     (void)sqlite3_reset(seeding->put); /* repeats the error of the last step */
-    if (seeding->encoded.failed != 0 || sqlite3_bind_int64(seeding->put, 3, (int64_t)version - 1) != SQLITE_OK ||
+    if (sqlite3_bind_int64(seeding->put, 3, (int64_t)version - 1) != SQLITE_OK ||
         sqlite3_bind_blob64(seeding->put, 4, seeding->encoded.bytes, seeding->encoded.length, SQLITE_TRANSIENT) != 0) {
         return GS_ENOMEM;
     }
@@ -139,7 +139,6 @@ static int replace_tables(sqlite3 *db) {
     gs_buffer_text(&sql, "PRAGMA writable_schema = ON; DELETE FROM " INDEX_SCHEMA "; PRAGMA writable_schema = RESET;");
     int result = sqlite3_exec(db, "BEGIN IMMEDIATE; SELECT sql FROM " INDEX_SCHEMA, append_sql, &sql, NULL);
     gs_buffer_byte(&sql, 0);
-    result = sql.failed != 0 ? SQLITE_NOMEM : result;
     (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 0, NULL); /* a failure shows at the DELETE */
     result = result == SQLITE_OK ? sqlite3_exec(db, (const char *)sql.bytes, NULL, NULL, NULL) : result;
     (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);

@@ -43,8 +43,7 @@ int gs_sqlite_state_load(sqlite3_stmt *statement, struct gs_slice type, struct g
     ret_state->state.length = 0;
     gs_buffer_append(&ret_state->state, sqlite3_column_blob(statement, 4), (size_t)sqlite3_column_bytes(statement, 4));
     struct gs_slice row = gs_slice_make(sqlite3_column_blob(statement, 4), ret_state->state.length);
-    int error = gs_is_patch(row) ? apply_patch(sqlite3_db_handle(statement), type, id, row, ret_state)
-                                 : ret_state->state.failed;
+    int error = gs_is_patch(row) ? apply_patch(sqlite3_db_handle(statement), type, id, row, ret_state) : 0;
     if (error != 0) {
         return error;
     }

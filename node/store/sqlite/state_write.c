@@ -54,7 +54,8 @@ static int make_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state,
         body.bytes = sqlite3_column_blob(find, 0);
         body.length = body.bytes != NULL ? (size_t)sqlite3_column_bytes(find, 0) : 0;
     }
-    return release(find, gs_state_row_make(state, INLINE_MAX, body, row) == 0 ? result : SQLITE_NOMEM);
+    gs_state_row_make(state, INLINE_MAX, body, row);
+    return release(find, result);
 }
 
 /* `number` is the body of a row that is added (0: none), or the old version of a row that is updated. */

@@ -196,5 +196,6 @@ int gs_sqlite_truncate(struct gs_store *store, const struct gs_truncation *trunc
         store->log_base = base;
     }
     ret_truncated->more = ret_truncated->more || merging;
-    return gs_truncated_describe(&store->log_base, ret_truncated);
+    gs_truncated_describe(&store->log_base, ret_truncated);
+    return 0;
 }

@@ -92,9 +92,6 @@ static void project_rest(void *context) {
 int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **ret_thread) {
     static const struct gs_background_kind kind = {.step = step, .ended = project_rest};
     struct gs_project_thread *thread = calloc(1, sizeof *thread);
-    if (thread == NULL) {
-        return GS_ENOMEM;
-    }
     thread->store = store;
     thread->grown = true; /* the process before may have left something to do */
     if (!gs_background_start(&thread->job, &kind, thread, GATHER_MS)) {

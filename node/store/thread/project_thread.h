@@ -7,7 +7,7 @@
 
 struct gs_project_thread;
 
-/* `store` is borrowed until the thread is stopped. GS_ENOMEM, GS_EIO (no thread to be had). */
+/* `store` is borrowed until the thread is stopped. GS_EIO (no thread to be had). */
 int gs_project_thread_start(struct gs_store *store, struct gs_project_thread **ret_thread);
 
 /* The log has grown. What comes within a moment is projected together. */

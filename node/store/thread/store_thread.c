@@ -13,6 +13,7 @@
 #include "node/store/failpoint.h"
 #include "node/store/outage.h"
 #include "node/store/reason.h"
+#include "node/store/thread/longest_commit.h"
 #include "node/store/thread/project_thread.h"
 #include "node/store/thread/stall.h"
 
@@ -219,7 +220,11 @@ static int append_once(struct gs_store_thread *thread, const struct job *job) {
                                               : store->methods->append(store, records, job->count);
     end_operation(thread, error);
     if (error == 0 && job->type == JOB_APPEND) {
-        gs_durations_add(&thread->commits, (uv_hrtime() - begun_ns) / 1000);
+        const uint64_t took_us = (uv_hrtime() - begun_ns) / 1000;
+        if (took_us > gs_longest_commit_us) {
+            gs_longest_commit_us = took_us;
+        }
+        gs_durations_add(&thread->commits, took_us);
     }
     return error;
 }
@@ -611,9 +616,6 @@ static int start(uv_loop_t *loop, struct gs_store_thread *thread) {
 int gs_store_thread_start(uv_loop_t *loop, struct gs_store *store, const struct gs_store_callbacks *callbacks,
                           struct gs_store_thread **ret_thread) {
     struct gs_store_thread *thread = calloc(1, sizeof *thread);
-    if (thread == NULL) {
-        return GS_ENOMEM;
-    }
     thread->store = store;
     thread->callbacks = *callbacks;
     gs_breaker_set(&thread->breaker, callbacks->breaker_threshold);
@@ -634,9 +636,6 @@ static int make_job(const struct gs_store_thread *thread, enum job_type type, ui
         return GS_EOVERLOADED;
     }
     struct job *job = calloc(1, sizeof *job);
-    if (job == NULL) {
-        return GS_ENOMEM;
-    }
     job->type = type;
     job->tag = tag;
     *ret_job = job;
@@ -676,8 +675,7 @@ static void submit_commit(struct gs_store_thread *thread, struct job *job) {
 int gs_store_thread_commit(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count,
                            struct gs_note_changes *notes) {
     struct job *job;
-    int error = count > 0 ? records->failed : 0;
-    error = error != 0 ? error : make_job(thread, count > 0 ? JOB_APPEND : JOB_NOTES, tag, &job);
+    int error = make_job(thread, count > 0 ? JOB_APPEND : JOB_NOTES, tag, &job);
     if (error != 0) {
         return error;
     }

@@ -45,12 +45,12 @@ struct gs_store_callbacks {
     const char *notes_directory; /* borrowed; needed only for changes of files */
 };
 
-/* Takes `store` on success. GS_ENOMEM, GS_EIO (no thread or no handle to be had). */
+/* Takes `store` on success. GS_EIO (no thread or no handle to be had). */
 int gs_store_thread_start(uv_loop_t *loop, struct gs_store *store, const struct gs_store_callbacks *callbacks,
                           struct gs_store_thread **ret_thread);
 
 /* Takes the contents of `records` (the buffer becomes empty) on success. `tag` comes back with the completion.
- * GS_EOVERLOADED (GS_STORE_JOBS_MAX), GS_ESHUTDOWN (after stop), GS_ENOMEM. */
+ * GS_EOVERLOADED (GS_STORE_JOBS_MAX), GS_ESHUTDOWN (after stop). */
 int gs_store_thread_append(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count);
 /* The same, and commits the rows of `notes` with the records. If `count` is 0, `records` is ignored, no completion
  * follows, and the queue has no limit, because the notes join those that are still waiting. A file of `notes` that

@@ -13,7 +13,7 @@ from support.run_seed import SEED
 
 PROGRAM, TOOLS = (pathlib.Path(sys.argv.pop(1)).resolve() for _ in range(2))
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = (ROOT / "docs" / "clients.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs/guides/clients.md").read_text(encoding="utf-8")
 
 
 def example(language):

@@ -104,6 +104,7 @@ class DeadConnections(unittest.TestCase):
     @in_background
     def test_pool_of_idle_connections(self):
         self.connect()
+        self.increment().ok()  # Concurrent first writes would share one connection for the region's name.
         is_filled = threading.Event()
         self.relay.before_forwarding = lambda _: is_filled.wait()
         calls = [self.increment() for _ in range(POOL_SIZE)]
@@ -112,7 +113,7 @@ class DeadConnections(unittest.TestCase):
         for call in calls:
             call.ok()
         self.relay.forget()
-        self.assertEqual(self.increment().value(), POOL_SIZE + 1)
+        self.assertEqual(self.increment().value(), POOL_SIZE + 2)
         self.assertLessEqual(len(self.relay.used_in_vain), 3, "the client must not try each dead connection")
 
     @in_background

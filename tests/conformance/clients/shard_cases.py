@@ -62,7 +62,7 @@ class ShardCase(unittest.TestCase):
         self.addCleanup(driver.close)
         driver.start("open", regions=[proxy.address for proxy in proxies or [self.near]], token=token(),
                      timeoutMs=self.timeout_seconds * 1000, webSocket=self.web_socket,
-                     **({"autoShards": True} if shards == "auto" else {"shards": shards})).ok()
+                     **({"autoShards": True} if shards == "auto" else {"shards": shards} if shards else {})).ok()
         return driver
 
     def sent(self):
@@ -146,6 +146,22 @@ class ShardCalls:
         self.assertIn(sum(map(is_discovery, self.sent())), range(1, 5))  # an attempt may time out
         self.assertEqual(driver.start("discover").ok()["shards"], SHARDS)
         self.assert_rejected(self.increment(driver, IDS[1], shard=2), 421, "wrong_shard")
+
+    def test_shards_are_learned_by_default(self):
+        """Each kind of call is the first of its client."""
+        self.assertEqual(self.increment(self.client(shards=None), IDS[1]).value(), 1)
+        self.assertEqual(self.get(self.client(shards=None), IDS[1]).value(), 1)
+        self.assertEqual(self.stored(self.create(self.client(shards=None), 7)), 7)
+        listener = self.listen(self.client(shards=None), aggregates=[IDS[1]])
+        listener.expect("snapshot", lambda: listener.of_kind("snapshot"))
+        self.assertEqual(listener.of_kind("snapshot")[0]["values"], {IDS[1]: "1"})
+        each = self.request(self.client(shards=None), f"/state/{self.type}", each=True)
+        each.ok()
+        self.assertCountEqual([page["position"]["index"] for page in each.events], range(SHARDS))
+        define_add(self.node(shard_of(player_id("ada"), SHARDS)))
+        game = self.client(shards=None)
+        game.start("token", token=player("ada")).ok()
+        self.assertEqual(self.call(game, "action", name="add", aggregate=IDS[2], by="1").value(), 1)
 
     def test_failed_discoveries_are_repeated(self):
         rule = self.faults.once(is_discovery, *[reply(problem(503, "starting"))] * 2)
@@ -235,7 +251,7 @@ class WebSocketShards(ShardCalls, ShardCase):
         self.request(driver, path, "PUT", body=json.dumps({"types": [self.type], "ackSeconds": 600}), each=True).ok()
         for shard, suffix in itertools.product(range(SHARDS), ("::a", "::b", "::c")):
             event = {"aggregateType": self.type, "aggregateId": IDS[shard] + suffix, "eventType": "test", "data": {}}
-            shards[self.node(shard).call("POST", "/events", event).json["eventId"]] = shard
+            shards[self.node(shard).call("POST", "/events", event, {"Stored-In": "2"}).json["eventId"]] = shard
         worker = driver.start("work", subscription=self.type, holds=True)
         wait_for("a lease in each shard", lambda: all(
             self.node(shard).call("GET", path).json["leased"] for shard in range(SHARDS)), WAIT_SECONDS)

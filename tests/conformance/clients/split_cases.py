@@ -230,11 +230,11 @@ class Splits(ShardCase):
             yield
 
     def test_clients_follow_two_splits(self):
-        sockets, game, watcher = (self.client(self.near, self.far, shards="auto") for _ in range(3))
+        sockets, game, watcher = (self.client(self.near, self.far, shards=None) for _ in range(3))
         self.web_socket = False
         http, idle = self.client(self.near, self.far, shards="auto"), self.client(shards="auto")
         self.assertLess(self.node(0).call("PUT", "/subscriptions/all", {"types": [self.type]}).status, 300)
-        worker = self.client(shards="auto").start("work", subscription="all")
+        worker = self.client(shards=None).start("work", subscription="all")
         readers = self.check_readers_of_a_type(watcher)
         next(readers)
         for _ in range(2):

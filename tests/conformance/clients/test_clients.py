@@ -16,7 +16,7 @@ import unittest
 import defects
 from action_cases import ActionCalls, ActionRetries
 from balancer_cases import BalancerCalls, RegionNames
-from support.builders import increment
+from support.builders import assign, increment
 from support.cluster import REGIONS, Cluster
 from dead_connection_cases import DeadConnections
 from driver import WAIT_SECONDS, Driver, build
@@ -30,6 +30,7 @@ from proxy import (Proxy, Response, Rules, apply_and_reply, delay, lose_request,
                    relay, reply, truncate_response, withhold_response)
 from shard_cases import HttpShards, ShardCase, WebSocketShards  # noqa: F401
 from split_cases import Splits  # noqa: F401
+from start_cases import Starts
 from support.players import player, put_schema
 from support.shard_cluster import RegionProxy, addresses_of
 from support.waits import wait_for
@@ -134,6 +135,9 @@ class Case(unittest.TestCase):
 
     def assert_applied_once(self, aggregate="ada"):
         self.assertEqual(self.stored(aggregate), 1, "a write must count exactly once")
+        history = self.near.node.call("GET", f"/events/{self.type}/{aggregate}").json["events"]
+        self.assertNotIn("gs.rollback", [event["eventType"] for event in history],
+                         "a write must count exactly once, without the cancellation of a duplicate")
         attempts = self.sent(lambda request: is_write(request) and request.path.split("?")[0].endswith("/" + aggregate))
         self.assertEqual(len({request.key for request in attempts}), 1, attempts)
         accepted = [request for request in attempts if request.response is None or request.response.status < 400]
@@ -345,6 +349,15 @@ class Calls(Deadlines, LostTokens):
         copies = [self.near.node.state(f"{self.type}/copya{number}")["n"] for number in range(len(INTEGERS))]
         self.assertEqual(list(map(repr, copies)), list(map(repr, INTEGERS)), exact)
 
+    def test_omitted_state(self):
+        driver = self.connect()
+        self.near.node.write(f"{self.type}/ada", increment("/n", 7), assign("/text", "x" * 70000))
+        self.cluster.wait_converged(WAIT_SECONDS)
+        result = driver.start("append", type=self.type, aggregate="ada").ok()
+        self.assertEqual((result["omitted"], result["readable"]), (True, False), "an omitted state must be absent")
+        result = driver.start("append", type=self.type, aggregate="ada", returnState=True).ok()
+        self.assertEqual((result["omitted"], result["readable"], result["value"]), (False, True, "7"))
+
     def test_worker_survives_faults_in_its_region(self):
         self.subscribe(ackSeconds=1, retries=100)
         ids = {self.write(f"a{number}") for number in range(5)}
@@ -495,6 +508,10 @@ class WebSocketActions(ActionCalls, BalancerCalls, HeirCalls, Case):
 
 
 class Overloads(Overload, Case):
+    pass
+
+
+class Bursts(Starts, Case):
     pass
 
 

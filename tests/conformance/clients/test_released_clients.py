@@ -25,11 +25,25 @@ def take_upgrade_steps(support):
         path.write_text(re.sub(r' +"STREAM_ADDR": f.*\n', "", text))
 
 
+def remove_races(suite):
+    """One case needs a shard's events in one lease, so both regions must have them. A planted duplicate must be seen
+    even if the regions have already canceled it."""
+    once = """        self.assertEqual(self.stored(aggregate), 1, "a write must count exactly once")\n"""
+    uncanceled = """        history = self.near.node.call("GET", f"/events/{self.type}/{aggregate}").json["events"]
+        self.assertNotIn("gs.rollback", [event["eventType"] for event in history], "must count exactly once")\n"""
+    for path, old, new in ((suite, once, once + uncanceled),
+                           (suite.with_name("shard_cases.py"), 'event).json["eventId"]] = shard',
+                            'event, {"Stored-In": "2"}).json["eventId"]] = shard')):
+        assert old in path.read_text(), (path, old)
+        path.write_text(path.read_text().replace(old, new))
+
+
 def main(program, *arguments):
     with tempfile.TemporaryDirectory(prefix="gs-released-") as folder:
         PREVIOUS.extract(Path(folder))
         take_upgrade_steps(Path(folder, "tests/support"))
         suite = Path(folder, "tests/conformance/clients/test_clients.py")
+        remove_races(suite)
         actions = suite.with_name("action_cases.py")  # Its players' action declares no arguments.
         actions.write_text(re.sub(r'("players": True, "source": """function run\(ctx, args\))', r"\1 -- strict: accept",
                                   actions.read_text()))

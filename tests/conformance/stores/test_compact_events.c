@@ -568,6 +568,47 @@ static void test_a_step_of_an_erasure_rewrites_at_most_two_segments(void **state
     assert_int_equal(total, SEGMENTS);
 }
 
+/* Otherwise each aggregate would rewrite the segments again. One of them has more entries than a cursor holds. */
+static void test_an_erasure_takes_all_aggregates_in_log_order(void **state) {
+    enum { ERASED = 2, ROUNDS = 3, RECORDS = (ROUNDS * ERASED) + GS_REMOVAL_ENTRIES_AT_ONCE };
+    struct pair *pair = *state;
+    const struct test_author *author = &pair->authors[0];
+    const struct draft draft = {.type = "met",
+                                .ops = "[{\"op\":\"set\",\"path\":\"/a\",\"value\":1}]",
+                                .detached = "{\"data\":1}",
+                                .actor = text("babbage"),
+                                .first = 1,
+                                .count = 1};
+    struct gs_store *store = pair->fixtures[COMPACT]->store;
+    struct gs_history_reader *reader = NULL;
+    struct gs_erased_state erased[ERASED];
+    struct gs_removal removals[ERASED];
+    struct gs_buffer rewrites = {};
+    struct gs_reader list;
+    uint64_t position = 0;
+    for (int i = 0; i < GS_REMOVAL_ENTRIES_AT_ONCE; i++) {
+        append(pair, 0, &draft, 1);
+    }
+    for (int i = 0; i < ROUNDS; i++) {
+        befriend(pair, 0, ERASED);
+    }
+    for (uint32_t i = 0; i < ERASED; i++) {
+        erased[i] = (struct gs_erased_state){.type = type_of(i), .id = text(ids[i]), .version = pair->versions[i]};
+        removals[i] = gs_removal_sign(&author->keys, &author->cluster, erased[i].type, erased[i].id);
+    }
+    assert_int_equal(store->methods->open_history(store, &reader), 0);
+    assert_int_equal(reader->methods->begin(reader), 0);
+    for (struct gs_removal_walk walk = {}; !walk.is_done; gs_buffer_close(&rewrites)) {
+        assert_int_equal(gs_removal_walk_step(&walk, reader, erased, removals, ERASED, &rewrites), 0);
+        for (gs_reader_init(&list, rewrites.bytes, rewrites.length); list.at < list.end;) {
+            assert_int_equal(gs_read_uint(&list), ++position);
+            (void)gs_read_bin(&list, SIZE_MAX);
+        }
+    }
+    reader->methods->close(reader);
+    assert_int_equal(position, RECORDS);
+}
+
 static void test_an_erasure_reads_a_month_only_if_one_was_dropped(void **state) {
     struct pair *pair = *state;
     for (int i = 0; i < 3; i++) {
@@ -671,6 +712,7 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_retention_drops_empty_months_without_waiting_for_a_reader, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_step_of_an_erasure_rewrites_at_most_two_segments, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_erasure_takes_all_aggregates_in_log_order, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_reads_a_month_only_if_one_was_dropped, setup, teardown),
         cmocka_unit_test_setup_teardown(test_an_erasure_finds_a_dropped_month_after_retention_and_an_older_month, setup,
                                         teardown),

@@ -303,12 +303,12 @@ static uint32_t heal(void) {
     for (uint32_t i = 0; i < AUTHORS; i++) {
         entries[i].key = authors[i].keys.public_key;
     }
-    assert_int_equal(gs_damage_begin(&damage, &authors[0].cluster, &trust, NULL, 0, false), 0);
+    gs_damage_begin(&damage, &authors[0].cluster, &trust, NULL, 0, false);
     for (uint64_t after = 0, last = 1; last != after;) {
         after = damage.next_position - 1;
         assert_int_equal(store->methods->inspect(store, after, 7, on_row, &damage, &last), 0);
     }
-    assert_int_equal(gs_damage_end(&damage), 0);
+    gs_damage_end(&damage);
     for (struct gs_damage_gap *gap; (gap = gs_damage_next(&damage)) != NULL;) {
         const struct expected_record *record = fixture->log.records;
         while (!gs_origin_equal(&record->origin, &gap->origin) || record->first_seq <= gap->at.seq) {

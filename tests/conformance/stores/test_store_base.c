@@ -216,7 +216,7 @@ static void test_what_is_gone_is_said_to_be(void **state) {
     head.seq--;
     assert_int_equal(gs_vector_set(&have, &head), 0);
     assert_int_equal(store->methods->read_lacking(store, &have, 1 << 20, &records, &count, &more), GS_EGONE);
-    assert_int_equal(gs_vector_copy(&have, &based->base.heads), 0);
+    gs_vector_copy(&have, &based->base.heads);
     assert_int_equal(store->methods->read_lacking(store, &have, 1 << 20, &records, &count, &more), 0);
     assert_true(count == 1 && !more && records.length > 0);
     records.length = 0;

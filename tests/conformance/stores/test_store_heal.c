@@ -97,7 +97,7 @@ static int on_row(void *context, const struct gs_stored_row *row) {
 static void walk(struct world *world, bool thorough) {
     struct gs_store *store = world->fixture->store;
     uint64_t after = 0, last = 0;
-    assert_int_equal(gs_damage_begin(&world->damage, &world->authors[0].cluster, &world->trust, NULL, 0, thorough), 0);
+    gs_damage_begin(&world->damage, &world->authors[0].cluster, &world->trust, NULL, 0, thorough);
     for (;;) {
         assert_int_equal(store->methods->inspect(store, after, 7, on_row, &world->damage, &last), 0);
         if (last == after) {
@@ -105,7 +105,7 @@ static void walk(struct world *world, bool thorough) {
         }
         after = last;
     }
-    assert_int_equal(gs_damage_end(&world->damage), 0);
+    gs_damage_end(&world->damage);
     assert_false(world->damage.hopeless);
 }
 

@@ -59,7 +59,7 @@ static bool read_and_compare(struct store_fixture *fixture, struct gs_vector *ha
     bool expected_more = false;
     gs_buffer_byte(&found, 'x');
     gs_buffer_byte(&expected, 'x');
-    assert_int_equal(gs_vector_copy(&after, have), 0);
+    gs_vector_copy(&after, have);
     for (uint32_t i = 0; i < fixture->log.count && !expected_more; i++) {
         const struct expected_record *record = &fixture->log.records[i];
         if (!lacks(have, record)) {
@@ -113,7 +113,7 @@ static void test_prefixes(void **state) {
     struct gs_vector have = {0};
     for (uint32_t i = 0; i < fixture->log.count; i++) {
         struct gs_vector from = {0};
-        assert_int_equal(gs_vector_copy(&from, &have), 0);
+        gs_vector_copy(&from, &have);
         read_and_compare(fixture, &from, 3000);
         gs_vector_close(&from);
         set_seq(&have, &fixture->log.records[i].origin, fixture->log.records[i].last_seq);

@@ -302,7 +302,7 @@ static void test_a_body_of_medium_size_leaves_its_row(void **state) {
     struct test *test = *state;
     struct gs_buffer body = {0};
     write_fields(test, 3);
-    assert_int_equal(gs_body_compress(gs_slice_make(test->state, test->length), &body), 0);
+    gs_body_compress(gs_slice_make(test->state, test->length), &body);
     assert_in_range(body.length, 1200, 1800);
     gs_buffer_close(&body);
     store(test, 1);
@@ -324,8 +324,10 @@ static void test_random_and_damaged_bodies(void **state) {
         for (size_t i = test->length - random_below(&test->random, 1000); i < test->length; i++) {
             test->state[i] = alphabet[random_below(&test->random, sizeof alphabet)];
         }
-        assert_int_equal(gs_body_compress(gs_slice_make(test->state, test->length), &stored), 0);
-        assert_int_equal(round % 2 == 0 ? gs_body_pad(&stored, stored.length + 3) : 0, 0);
+        gs_body_compress(gs_slice_make(test->state, test->length), &stored);
+        if (round % 2 == 0) {
+            gs_body_pad(&stored, stored.length + 3);
+        }
         struct gs_slice body = gs_slice_make(stored.bytes, stored.length);
         assert_int_equal(gs_body_expand(&body, &room), 0);
         assert_int_equal(gs_slice_compare(body, gs_slice_make(test->state, test->length)), 0);
@@ -401,7 +403,7 @@ static void test_random_and_malformed_patches(void **state) {
         const int error = gs_patch_apply(body, gs_slice_make(patch.bytes, patch.length), &result);
         assert_true(error == GS_ECORRUPT || (error == 0 && result.length == test->length));
     }
-    assert_int_equal(gs_patch_make_identity(BYTES, &patch), 0);
+    gs_patch_make_identity(BYTES, &patch);
     assert_int_equal(gs_patch_apply(gs_slice_make(old, BYTES - 1), gs_slice_make(patch.bytes, patch.length), &result),
                      GS_ECORRUPT);
     gs_buffer_close(&patch);

@@ -115,7 +115,7 @@ static void keep(struct truncating *truncating) {
     }
     const uint64_t sum = gs_manifest_term(states[0].type, states[0].id, states[0].version, keep.position) +
                          gs_manifest_term(states[1].type, states[1].id, states[1].version, keep.position);
-    assert_int_equal(gs_manifest_prepend(&keep, sum), 0);
+    gs_manifest_prepend(&keep, sum);
     if (truncating->rewind_position > 0) { /* it is the preceding checkpoint */
         const struct gs_rewind_point point = {.low = truncating->rewind_position,
                                               .position = truncating->rewind_position,
@@ -451,7 +451,7 @@ static void ask_index(struct truncating *truncating, char ret_answer[ANSWER_SIZE
              ret_answer, ANSWER_SIZE);
 }
 
-/* As docs/postgresql.md says. */
+/* As docs/operations/postgresql.md says. */
 static void write_index_anew(struct truncating *truncating) {
     char nothing[8];
     store_fixture_close(truncating->fixture);

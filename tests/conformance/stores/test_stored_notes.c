@@ -100,6 +100,31 @@ static void change_behind_the_store(struct scene *scene, const char *sql) {
     store_fixture_open(scene->fixture);
 }
 
+static bool database_has(const struct scene *scene, const char *words) {
+    static char bytes[1 << 20];
+    FILE *file = fopen(scene->fixture->path, "rb");
+    TEST_REQUIRE(file != NULL);
+    const size_t length = fread(bytes, 1, sizeof bytes, file);
+    TEST_REQUIRE(length < sizeof bytes && fclose(file) == 0);
+    bool found = false;
+    for (size_t at = 0; !found && at + strlen(words) <= length; at++) {
+        found = memcmp(bytes + at, words, strlen(words)) == 0;
+    }
+    return found;
+}
+
+/* An erasure's own scrub can precede the core's change of the note. */
+static void test_old_values_of_a_note_leave_the_file(void **state) {
+    struct scene *scene = *state;
+    struct gs_store *store = scene->fixture->store;
+    put(scene, "import-1", "personal data");
+    assert_int_equal(store->methods->scrub(store), 0);
+    assert_true(database_has(scene, "personal data"));
+    put(scene, "import-1", "the rest");
+    assert_int_equal(store->methods->watch(store), 0);
+    assert_false(database_has(scene, "personal data"));
+}
+
 static void test_notes_commit_with_records_or_not_at_all(void **state) {
     struct scene *scene = *state;
     struct gs_note_list notes = {0};
@@ -282,6 +307,7 @@ int main(void) {
         ON_DISK(test_an_unreadable_file_stops_the_migration, setup, teardown),
         ON_DISK(test_the_right_folder_may_come_later, setup, teardown),
         ON_DISK(test_an_emptied_store_receives_the_copies, setup, teardown),
+        ON_ENGINE("sqlite", test_old_values_of_a_note_leave_the_file, setup, teardown),
         ON_ALL(test_an_absent_folder_is_created),
     };
     return cmocka_run_group_tests_name("stored_notes", tests, NULL, NULL);

@@ -4,6 +4,7 @@ usage: test_audit_reason.py GLOBALSTATE
 """
 import json
 import sys
+import time
 import unittest
 from urllib.parse import quote
 
@@ -85,6 +86,38 @@ class OnSqlite(unittest.TestCase):
             self.assertEqual((answer.json["state"], answer.headers.get("idempotency-replayed")),
                              ({"gold": 1}, replayed))
         self.assertEqual([e["reason"] for e in self.entries("kind=write")], ["first", "second"])
+
+    def test_an_event_leads_to_its_reason(self):
+        ids = ("a::bot7", "a::bot70", "a::bot7.b", "a::bot7", "a::bot7")
+        for number, id in enumerate(ids):
+            wait_for("a later millisecond", lambda start=time.time(): time.time() > start + 0.002)
+            body = {"aggregateType": "player", "aggregateId": id, "eventType": "grant", **GAIN}
+            request = ("POST", "/events", body) if number == 3 else ("PATCH", "/state/player/" + id, GAIN)
+            self.assertLess(self.node.call(*request, because(str(number)) if number < 4 else None).status, 300)
+        query = "aggregate=player/a::bot7"
+        self.assertEqual([e.get("reason") for e in self.entries(query)], ["0", "3", None])
+        events = self.node.call("GET", "/events/player/a::bot7").json["events"]
+        self.assertEqual([[e["reason"] for e in self.entries(
+            f"{query}&hasReason=true&since={event['timestamp']}&until={event['timestamp']}")] for event in events],
+            [["0"], ["3"], []])
+        self.assertEqual([e["time"] for e in self.entries(query + "&hasReason=true")],
+                         [event["timestamp"] for event in events[:2]])
+        for wrong in ("aggregate=player", "aggregate=player/a%00", query + "&target=/state"):
+            self.assertEqual(self.node.call("GET", "/audit?" + wrong).status, 400, wrong)
+
+    def test_dry_runs_and_reads_are_no_changes(self):
+        self.node.call("PATCH", "/state/player/ada", GAIN)
+        undo = {"events": [self.node.call("GET", "/events/player/ada").json["events"][0]["eventId"]], "reason": "r"}
+        previews = [("POST", "/rollback?dryRun=true", undo),
+                    ("POST", "/rollback/consequences", {"events": undo["events"]}),
+                    ("PUT", "/schema/player?dryRun=true", {}), ("POST", "/sync", {"mode": "full", "dryRun": True})]
+        for request in [*previews, ("GET", "/timers"), ("GET", "/players/ada/export"), ("POST", "/rollback", undo)]:
+            self.assertLess(self.node.call(*request, bearer=token("support")).status, 300, request)
+        self.assertEqual(self.node.call("PATCH", "/state/player/ada?dryRun=true", GAIN).status, 400)
+        self.assertEqual({(e["kind"], e["action"]) for e in self.entries("subject=support")}, {
+            ("read", "POST /rollback (dry run)"), ("read", "POST /rollback/consequences (dry run)"),
+            ("read", "PUT /schema/{} (dry run)"), ("read", "POST /sync (dry run)"), ("read", "GET /timers"),
+            ("admin", "GET /players/{}/export"), ("write", "POST /rollback")})
 
     def test_export_has_it_and_erasure_leaves_it(self):
         self.node.call("PATCH", "/state/player/ada", {**GAIN, "data": {"name": "Ada"}}, because(TEXT), token("support"))

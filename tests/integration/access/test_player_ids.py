@@ -63,8 +63,13 @@ class PlayerIds(unittest.TestCase):
         for sub in (ADA, ME, "x" * 249):
             self.assertEqual(self.get(sub, "/me").json, {"subject": "player:" + sub, "playerId": player_id(sub)})
             self.assertEqual(run("player-id", sub).stdout.strip(), player_id(sub))
-        for scope in ("admin", "audit:read", ""):
-            self.assertEqual(self.node.call("GET", "/me", bearer=token("srv", scope)).json, {"subject": "srv"})
+        every = "state:read state:write events:read events:write sync:read sync:write audit:read events:consume admin"
+        for scope, scopes in (("admin", every.split()), (["audit:read", "openid"], ["audit:read"]), ("", [])):
+            self.assertEqual(self.node.call("GET", "/me", bearer=token("srv", scope)).json,
+                             {"subject": "srv", "scopes": scopes})
+        for patterns, shown in ((["a/*", "b/1"], ["a/*", "b/1"]), ([], []), (["a/*", "*"], None)):
+            me = self.node.call("GET", "/me", bearer=token(aggregates=patterns)).json
+            self.assertEqual(me.get("aggregates"), shown)
         self.assertEqual([run("player-id", *words).returncode for words in ([], [""], ["a", "b"])], [2] * 3)
 
     def test_each_rule_matches_the_id_and_no_impostor(self):
@@ -287,8 +292,6 @@ class PlayerIds(unittest.TestCase):
         flags = ["--reason", "bot", "--url", f"http://127.0.0.1:{self.node.http_port}", "--token-file", file.name]
         socket, subject = self.enterContext(listen(self.node, sub, self.name)), "player:" + player_id(sub)
         socket.receive()
-        self.assertIn("player:" + sub, run("ban", sub, *flags).stderr)
-        succeed(self.get(sub, "/me"))
         self.assertEqual(run("ban", subject, *flags).stderr, "")
         self.assertEqual(self.get(sub, "/me").json.get("code"), "banned")
         succeed(self.get(BOB, "/me"))
@@ -298,9 +301,18 @@ class PlayerIds(unittest.TestCase):
         for command, name, status in (("ban", "player:" + sub, 403), ("unban", subject, 403),
                                       ("unban", "player:" + sub, 200), ("ban", subject, 403),
                                       ("unban", "player:" + sub, 200), ("ban", "player:" + sub, 403),
-                                      ("unban", subject, 200)):
+                                      ("unban", subject, 200), ("ban", sub, 403), ("unban", sub, 200),
+                                      ("ban", player_id(sub), 403), ("unban", player_id(sub), 200), ("ban", sub, 403)):
             self.assertEqual(run(command, name, *flags).returncode, 0)
             self.assertEqual(self.get(sub, "/me").status, status)
+        succeed(self.get(BOB, "/me"))
+        for scopes, reason in (("events:read", ""), ("events:read audit:read", "bot")):
+            ban = succeed(self.node.call("GET", f"/subjects/{subject}/ban", bearer=token("support", scopes))).json
+            self.assertEqual((ban["subject"], ban["reason"]), (sub, reason))
+        self.assertIn("unban " + sub, run("unban", subject, *flags).stderr)  # the ban also blocks a server
+        for nobody in ("player:", "(erased)"):
+            self.assertIn("names nobody", run("ban", nobody, *flags).stderr)
+        self.assertEqual(run("unban", sub, *flags).returncode, 0)
 
     def collect(self, path, member):
         found, cursor = [], ""

@@ -1,4 +1,4 @@
-"""The matchmaking of docs/modeling.md neither fails nor loses a draw if a rival is erased or its home is down.
+"""The matchmaking of docs/guides/modeling.md neither fails nor loses a draw if a rival is erased or its home is down.
 
 usage: test_matchmaking.py GLOBALSTATE"""
 import re
@@ -17,7 +17,7 @@ EU, US = "eu-west", "us-east"
 
 
 def example():
-    page = (ROOT / "docs/modeling.md").read_text(encoding="utf-8")
+    page = (ROOT / "docs/guides/modeling.md").read_text(encoding="utf-8")
     section = page.split("\n## Matchmaking\n")[1].split("\n## ")[0]
     files = dict(re.findall(r"cat > var/game/(\S+) <<'END'\n(.*?)END\n", section, re.S))
     files.update((name, text) for text, name in re.findall(r"echo '(.*)' > var/game/(\S+)", section))

@@ -3,6 +3,7 @@
 usage: test_lookups.py GLOBALSTATE
 """
 import contextlib
+import itertools
 import sys
 import unittest
 
@@ -44,6 +45,33 @@ class Lookups(unittest.TestCase):
         self.assert_flat(
             lambda size: self.profiler.call("GET", f"/state/cup/c{size}/entries?path=/board&season=0&members=m7"),
             ("gs_past_rebuild", "gs_season_apply", "gs_aggregate_write_entries"))
+
+    def test_page_of_a_map_that_changes(self):
+        for size in SIZES:
+            for first in range(0, size, 200):
+                self.profiler.call("PATCH", f"/state/world/w{size}?fields=/none", patch(
+                    *(increment(f"{parent}/{n:04}") for n in range(first, first + 200) for parent in ("", "/plots"))))
+        removed = itertools.count()
+
+        for parent in ("", "/plots"):
+            def page(size):
+                self.profiler.call("PATCH", f"/state/world/w{size}?fields=/none",
+                                   patch(op("unset", f"{parent}/{next(removed):04}")))
+                self.profiler.call("GET", f"/state/world/w{size}/entries?path={parent}&from={size - 60}&limit=20")
+            self.assert_flat(page, ("gs_merges_write_entries",))
+
+    def test_score_and_its_replay(self):
+        for size in SIZES:
+            for first in range(0, size, 200):
+                self.profiler.call("PATCH", f"/state/ladder/l{size}?fields=/none", patch(
+                    *(op("score", "/board", member=f"{n:064}", to=n) for n in range(first, first + 200))))
+        keys = itertools.count()
+
+        def score(size):
+            for headers in [{"Idempotency-Key": f"k{next(keys)}"}] * 2:
+                self.profiler.call("PATCH", f"/state/ladder/l{size}", patch(op("score", "/board", member="a", by=1)),
+                                   headers)
+        self.assert_flat(score, ("gs_cell_show",))
 
     def test_access_of_a_member_who_writes_reads_and_listens(self):
         sockets = {}

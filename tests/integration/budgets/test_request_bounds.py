@@ -38,10 +38,10 @@ class RequestBounds(unittest.TestCase):
         pathlib.Path(self.node.directory, "data", "notes", "warm.note").unlink(missing_ok=True)
         self.node.start()
 
-    def command(self, *arguments: str) -> str:
+    def command(self, *arguments: str, status: int = 0) -> str:
         done = self.node.cluster.run(*arguments, "--url", f"http://127.0.0.1:{self.node.http_port}",
                                      "--token-file", self.node.cluster.token_file)
-        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(done.returncode, status, done.stderr)
         return str(done.stdout)
 
     def check_peak(self) -> None:
@@ -121,13 +121,13 @@ class RequestBounds(unittest.TestCase):
         self.restart(GS_L1_BYTES=str(8 << 20))
         events = [event("page/" + name, increment("/n")) for name in names]
         self.check_too_large(self.call("POST", "/events", {"events": events}), "memory budget")
-        self.assertRegex(self.command("import", str(table), "--type", "page"), r"\b200 ")
+        self.assertRegex(self.command("import", str(table), "--type", "page", "--again"), r"\b200 ")
         exported = self.command("export-state", "--type", "page", "--format", "jsonl").splitlines()
         self.assertEqual([json.loads(line)["title"] for line in exported], ["imported"] * len(names))
         for name in (names[0], names[-1]):
             self.write("page/" + name, assign("/title", "played"))
         self.restart(GS_L1_BYTES=str(256 << 20), GS_MEMORY_BYTES=str(1 << 30))
-        self.command("import", str(table), "--type", "page")  # The whole batch would fit now.
+        self.command("import", str(table), "--type", "page", status=1)
         self.assertEqual([self.node.state("page/" + name)["title"] for name in (names[0], names[-1])], ["played"] * 2)
 
     def test_searches_of_a_large_log(self) -> None:

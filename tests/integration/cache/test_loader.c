@@ -118,7 +118,7 @@ static void close_loader(struct test *test, const struct client *client) {
 static void load(struct test *test, const char *id, uint8_t hash) {
     gs_loader_put(
         test->loader,
-        &(struct gs_core_load){.type = text("player"), .id = text(id), .version = 1, .position = 1, .hash = {hash}});
+        &(struct gs_core_load){.type = text("player"), .id = text(id), .version = 1, .position = 1, .hash = {hash}}, 1);
 }
 
 static void test_core_gives_up_between_answers(void **state) {

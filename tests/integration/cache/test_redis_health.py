@@ -1,4 +1,4 @@
-"""A node says why it cannot use Redis, follows a failover, and reaches a Redis with TLS as docs/capacity.md shows.
+"""A node says why it cannot use Redis, follows a failover, and reaches a Redis with TLS as capacity.md shows.
 
 usage: test_redis_health.py GLOBALSTATE"""
 import os, pathlib, re, subprocess, sys, unittest
@@ -8,7 +8,7 @@ from support.ports import free_port
 from support.redis import Redis
 
 PROGRAM = sys.argv.pop(1)
-PAGE = pathlib.Path(__file__).parents[3] / "docs/capacity.md"
+PAGE = pathlib.Path(__file__).parents[3] / "docs/operations/capacity.md"
 
 
 class RedisHealth(unittest.TestCase):

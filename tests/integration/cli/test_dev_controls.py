@@ -156,7 +156,8 @@ class OneNode(unittest.TestCase):
             self.assertEqual(node.call("POST", "/dev/clock", {"advanceMs": 1}, bearer).status, 403)
             self.assertEqual(node.call("GET", "/state/hero/bob", bearer=bearer).status, 403)
         for bearer in ("", "junk", "a.b.c", token("ada"), token("ada", "game/events:write")):
-            self.assertEqual(node.call("GET", "/me", bearer=bearer).json, {"subject": "anonymous"})
+            me = node.call("GET", "/me", bearer=bearer).json
+            self.assertEqual((me["subject"], "playerId" in me, "admin" in me["scopes"]), ("anonymous", False, True))
         for bearer in ("player:", "player:" + "a" * 250):
             self.assertEqual(node.call("GET", "/me", bearer=bearer).status, 401)
 

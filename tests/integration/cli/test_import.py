@@ -316,13 +316,11 @@ class Import(unittest.TestCase):
 
             def relay(self):
                 body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-                headers = {name: self.headers[name] for name in ("Idempotency-Key", "Prefer") if name in self.headers}
-                answer = node.call(self.command, self.path, json.loads(body) if body else None, headers)
-                if "Idempotency-Key" in headers:
-                    marks.append(headers.get("Prefer"))
-                    if len(marks) == 1:
-                        self.close_connection = True
-                        return
+                answer = node.call(self.command, self.path, json.loads(body) if body else None)
+                if self.path == "/events":
+                    marks.append(answer.status)
+                    self.close_connection = True
+                    return
                 self.send_response_only(answer.status)
                 for name, value in answer.headers.items():
                     self.send_header(name, value)
@@ -337,8 +335,8 @@ class Import(unittest.TestCase):
                    "--url", f"http://127.0.0.1:{server.server_port}"]
         said = [subprocess.run(command, env=clean_environment(), input="id,gold\nada,1\nbob,2\n", text=True, check=True,
                                capture_output=True, timeout=300).stdout for _ in range(2)]
-        self.assertEqual(marks, [None, "retry", None])
-        self.assertEqual(["by an earlier run" in each for each in said], [False, True], said)
+        self.assertEqual(marks.count(201), 1)
+        self.assertEqual(["2 rows written" in each for each in said], [True, False], said)
 
     def test_spellings(self):
         self.assertGreater(len(SPELLINGS), 50)
@@ -398,14 +396,8 @@ class Import(unittest.TestCase):
     def test_what_is_there_stays(self):
         type = self.new_type(SCHEMA)
         self.load("id,name,gold\nada,Ada,5\n", type)
-        self.node.call("PATCH", f"/state/{type}/ada", {"ops": [{"op": "increment", "path": "/gold", "by": 2}]})
-        self.load("id,name,rate\nada,,1.5\n", type)  # an empty cell says nothing
-        self.assertEqual(self.states(type), {"ada": {"name": "Ada", "gold": 7, "rate": 1.5}})
-        out = self.load("id,name,gold\nada,Ada,5\n", type)[0]  # the first file again: it has been written
-        self.assertIn("1 were written by an earlier run", out)
-        self.assertEqual(self.states(type)["ada"]["gold"], 7)
-        self.load("id,name,gold\nada,Ada,5\n", type, "--again")
-        self.assertEqual(self.states(type)["ada"]["gold"], 5)
+        self.load("id,name,rate\nada,,1.5\n", type, "--empty", "keep")
+        self.assertEqual(self.states(type), {"ada": {"name": "Ada", "gold": 5, "rate": 1.5}})
 
     def test_values_stay(self):
         for cells, values in ((['"Sir "', '" x\n"', '" "', " y "], ["Sir ", " x\n", " ", "y"]),
@@ -443,7 +435,7 @@ class Import(unittest.TestCase):
         out = self.load('id,rate,size\na,1.9,7\nb,1.10,"1,205,310"\n', self.new_type())[0]
         self.assertRegex(out, r"1\.10 becomes 1\.1\n.*1,205,310 becomes 1205310")
         type = self.new_type({"fields": {"/damage": {"type": "counter"}, "/moves": {"type": "set"}}})
-        self.assertIn("--column 'Damage=/damage'", self.load('{"id":"a","Damage":5}', type, "--dry-run")[1])
+        self.assertIn("--column 'Damage=/damage'", self.load('{"id":"a","Damage":5}', type, "--dry-run", status=3)[1])
         self.load('id,moves\na,"1,2,3"\nb,4\n', type, "--numbers", "moves")
         self.assertEqual(self.states(type), {"a": {"moves": [1, 2, 3]}, "b": {"moves": [4]}})
 
@@ -456,11 +448,11 @@ class Import(unittest.TestCase):
 
     def test_no_cell_is_rewritten_silently(self):
         for first, cell in (("7", "1e5"), ("7", "1.100.200"), ("7", "2.100"), ("7", "(12)"), ("7", "12-"), ("7", "+49"),
-                            ("7", "0.12345678901234567890123"), ("7", "$5"), ("7", "123 456"), ("true", "WAHR"),
+                            ("7", "0.10000000000000001"), ("7", "$5"), ("7", "123 456"), ("true", "WAHR"),
                             ("2026-01-31", "1.2.2026"), ("2026-01-31", "2026-1-2")):
             with self.subTest(cell):
                 mark = "comma" if cell == "1.100.200" else "point"
-                err = self.load(f"id,v\na,{first}\nb,{cell}\n", "unused", "--dry-run", "--decimal", mark)[1]
+                err = self.load(f"id,v\na,{first}\nb,{cell}\n", "unused", "--dry-run", "--decimal", mark, status=3)[1]
                 self.assertRegex(err, re.escape(cell) + r" \(line 3\) becomes .*--text 'v'")
         unchanged = "id,a,b,c,d,e,f\nx,007,1.5,76561198000000001,2026-01-31,TRUE,1.2.3\n"
         self.assertEqual(self.load(unchanged, self.new_type())[1], "")
@@ -472,7 +464,7 @@ class Import(unittest.TestCase):
             for text, first in (lines, 2), ('id,n,bag\na,1,(null)\nb,1,5\nc,1,[]\nd,1,"{""x"":2}"\n', 3):
                 type = self.new_type({"fields": fields})
                 self.load("id,bag.x\na,1\n", type)
-                said = "".join(self.load(text, type, status=1))
+                said = "".join(self.load(text, type, "--empty", "keep", status=1))
                 self.assertEqual(re.findall(r"line (\d): .*bag.* map", said), [str(first), str(first + 1)], said)
                 kept = {"bag": {"x": 1}} if text is lines and "/bag" in fields else {}  # as for a counter
                 self.assertEqual(self.states(type), {"a": {"n": 1, **kept}, "d": {"n": 1, "bag": {"x": 2}}})
@@ -490,19 +482,15 @@ class Import(unittest.TestCase):
                             ('{"id":"a","Stats":{"wins":3}}', "/stats/wins"),
                             ('{"id":"a","pets":{"x":{"max_hp":1},"y":{"max_hp":2}}}', "/pets/*/maxHp"),
                             ("id,pets.x.MaxHP\na,3\n", "/pets/*/maxHp")):
-            self.assertEqual(self.load(text, type, "--dry-run")[1].count(field), 1, text)
+            self.assertEqual(self.load(text, type, "--dry-run", status=3)[1].count(field), 1, text)
         self.assertEqual(self.load('{"id":"a","stats":{"wins":3,"losses":1}}', type)[1], "")
 
     def test_an_older_file_again(self):
-        """Its rows are not written again, which must not pass for a success once another import has changed them."""
         for schema in (None, {"fields": {"/price": {"type": "counter"}}}):
             type, first = self.new_type(schema), "id,price\nsword,100\nbow,7\n"
             self.load(first, type)
-            self.load("id,price\nbow,7\naxe,1\n", type)
-            self.load(first, type)
             self.load("id,price\nsword,50\nbow,7\n", type)
-            self.assertIn("changed 1 of these rows", self.load(first, type, status=1)[1])
-            self.load(first, type, "--again")
+            self.assertIn("1 rows written", self.load(first, type)[0])
             self.assertEqual(self.states(type)["sword"], {"price": 100})
 
     def test_a_limited_token(self):
@@ -528,7 +516,7 @@ class Import(unittest.TestCase):
         rows = [("ada", "x" * 400000, 1), ("bob", "x" * 700000, 2), ("kim", "\\" * 600000, 3), ("lea", "x", "1e400"),
                 ("max", "x", 5)]
         text = "id,text,rate\n" + "".join(f"{id},{text},{rate}\n" for id, text, rate in rows)
-        for told in ("3 rows written", "3 were written by an earlier run"):
+        for told in ("3 rows written", "3 already equal"):
             out, err = self.load(text, type, status=1)
             self.assertIn(told, out)
             self.assertEqual(sorted(re.findall(r"(?m)^line (\d+): ", err)), ["4", "5"], err)
@@ -558,7 +546,7 @@ class Import(unittest.TestCase):
             wait_for("a row", lambda: self.node.call("GET", f"/state/{type}?limit=1").json["items"])
             process.kill()
         out = self.run_program("import", path, "--type", type)[0]
-        counts = re.search(r"(\d+) rows written .* 0 rejected; (\d+) were written by an earlier run", out)
+        counts = re.search(r"(\d+) rows written .* 0 rejected; (\d+) already equal", out)
         written, known = counts.groups()
         self.assertEqual(int(written) + int(known), count, out)
         found = self.node.states(type)
@@ -569,7 +557,7 @@ class Import(unittest.TestCase):
         type = self.new_type({**SCHEMA, "closed": True})
         text = table(";", change=german, header=[*HEADER[:-1], "Notes"]) + "x y;X;;;;;;\n"
         out, err = self.load(text, type, "--dry-run", status=1)
-        for words in ("semicolon-separated", "3 rows can be written, 1 rejected; nothing was written",
+        for words in ("semicolon-separated", "0 rows equal, 0 different, 3 new, 1 rejected", "nothing was written",
                       "Notes                skipped: is no field of the type",
                       "whole numbers (counter): 12.345 becomes 12345"):
             self.assertIn(words, out)
@@ -577,7 +565,7 @@ class Import(unittest.TestCase):
         self.assertEqual(self.states(type), {})
         documents = [json.loads(line) for line in
                      self.load("id,gold\nada,5\nbob,x\n", type, "--dry-run", "--json", status=1)[0].splitlines()]
-        self.assertEqual([documents[0]["columns"][1]["takenFor"], documents[1]["line"], documents[2]["refused"]],
+        self.assertEqual([documents[0]["columns"][1]["takenFor"], documents[1]["line"], documents[-1]["refused"]],
                          ["whole numbers", 3, 1])
 
     def test_columns(self):

@@ -68,17 +68,32 @@ class OneRegion(Case):
                     "if args.id ~= '3' then " + COUNT + " end")
         self.assertIn("for 3 of 5 aggregates; 0 were already done, 2 failed", self.command("--dry-run", status=1))
         self.assertEqual(self.calls(5), [0] * 5)
-        output = self.command('{"by":2}', status=1)
+        self.assertIn("--each requires --run NAME", self.command(status=2))
+        self.assertEqual(self.calls(5), [0] * 5)
+        output = self.command('{"by":2}', "--run", "a", status=1)
         self.assertIn(f"{self.name}/1: rejected: busy\n", output)
         self.assertRegex(output, f"{self.name}/2: 422: line 2: oops")
         self.assertIn("calling: 100%", output)
-        run, = set(re.findall(r"--run (\S+)", output))
+        self.assertIn("run the same command again", output)
         self.define(COUNT)
-        self.assertIn("for 2 of 5 aggregates; 3 were", self.command("--run", run, "--dry-run"))
-        self.assertIn("for 2 of 5 aggregates; 3 were", self.command("--run", run))
+        self.assertIn("for 2 of 5 aggregates; 3 were", self.command("--run", "a", "--dry-run"))
+        self.assertIn("for 2 of 5 aggregates; 3 were", self.command("--run", "a"))
         self.assertEqual(self.calls(5), [2, 1, 1, 0, 2])
-        self.command()
+        self.command("--run", "b")
         self.assertEqual(self.calls(5), [3, 2, 2, 1, 3])
+
+    def test_a_filter_selects_by_an_index(self) -> None:
+        self.ok("PUT", "/schema/" + self.name, {"fields": {"/level": {"type": "register", "index": True},
+                                                           "/clan": {"type": "register", "index": True}}})
+        self.ok("POST", "/events", {"events": [
+            event(f"{self.name}/{i}", assign("/level", i), assign("/clan", "A & B" if i % 2 else "A"))
+            for i in range(6)]})
+        self.define(COUNT)
+        self.assertIn("422", self.command("--run", "a", "--where", "/pad:eq:x", status=1))
+        self.assertIn("for 0 of 0", self.command("--run", "a", "--where", "/level:gt:9"))
+        self.assertIn("for 2 of 2", self.command("--run", "a", "--where", "/level:gte:2", "--where", "/clan:eq:A & B"))
+        self.assertEqual(self.calls(6), [0, 0, 0, 1, 0, 1])
+        self.assertIn("for 4 of 6 aggregates; 2 were already done", self.command("--run", "a"))
 
     def test_every_kind_of_change_is_recorded_and_can_be_rolled_back(self) -> None:
         self.ok("PUT", "/schema/" + self.name, {"closed": True, "fields": {"/pad": {"type": "register"},
@@ -107,19 +122,20 @@ class OneRegion(Case):
         self.assertEqual(self.calls(3), [1, 5, 0])
 
     def test_mistakes_stop_the_run(self) -> None:
-        for more in ((), ("--dry-run",)):
+        for more in (("--run", "a"), ("--dry-run",)):
             self.assertIn(f"the type {self.name} has no aggregates and no schema", self.command(*more, status=1))
         self.ok("PUT", "/schema/" + self.name, {})
-        self.assertIn("for 0 of 0 aggregates", self.command())
+        self.assertIn("for 0 of 0 aggregates", self.command("--run", "a"))
         self.create(40)
-        self.assertIn("40 aggregates left (404", self.command(status=1))
+        self.assertIn("40 aggregates left (404", self.command("--run", "a", status=1))
         self.define("", args={})
-        self.assertIn('must declare "id"', self.command(status=1))
+        self.assertIn('must declare "id"', self.command("--run", "a", status=1))
         self.define(COUNT, args={"id": {"maxLength": 1}, "by": {}})
-        self.assertIn("40 aggregates left (400: is missing (/by))", self.command(status=1))
-        self.assertIn("for 10 of 40 aggregates; 0 were already done, 30 failed", self.command('{"by":1}', status=1))
+        self.assertIn("40 aggregates left (400: is missing (/by))", self.command("--run", "a", status=1))
+        self.assertIn("for 10 of 40 aggregates; 0 were already done, 30 failed",
+                      self.command('{"by":1}', "--run", "a", status=1))
         for words in (('{"id":"a"}',), ("--player", "ada"), ("--run", "a b"), ("--run", "a" * 65)):
-            self.command(*words, status=2)
+            self.command(*words, "--dry-run", status=2)
         for query, args in (("run=a", {"id": "1"}), ("each=a", {"id": "1"}), ("each=a&run=a", {"id": 1})):
             self.assertEqual(self.node.call("POST", f"/actions/{self.name}?{query}", args).status, 400)
 
@@ -155,14 +171,14 @@ class TwoRegions(Case):
             ops = [{"op": "increment", "path": "/calls", "by": by}]
             return int(node.call("PATCH", f"/state/{self.name}/0", {"ops": ops, **members}).status)
 
-        self.assertIn("1 failed", self.command('{"by":100}', status=1))
-        self.assertIn("needs the scope admin", self.command('{"by":100}', "--skip-rules", status=1))
+        self.assertIn("1 failed", self.command('{"by":100}', "--run", "a", status=1))
+        self.assertIn("needs the scope admin", self.command('{"by":100}', "--run", "a", "--skip-rules", status=1))
         self.assertEqual(earn(eu, 100, metadata={"migration": True, "action": self.name}), 422)
         self.assertEqual(eu.call("POST", f"/actions/{self.name}?skipRules=true", {"id": "0"}).status, 400)
         self.token_file.write_text(token("migrator", "admin events:write state:read sync:read"), encoding="ascii")
-        self.assertIn("1 failed", self.command('{"by":201}', "--skip-rules", status=1))
+        self.assertIn("1 failed", self.command('{"by":201}', "--run", "a", "--skip-rules", status=1))
         network.cut(EU, US)
-        self.assertIn("for 1 of 1", self.command('{"by":100}', "--skip-rules"))
+        self.ok("POST", f"/actions/{self.name}?each={self.name}&run=a&skipRules=true", {"id": "0", "by": 100})
         last = self.ok("GET", f"/events/{self.name}/0?order=desc")["events"][0]
         self.assertEqual((last["eventType"], last["metadata"]), ("gs.import", {"action": self.name, "migration": True}))
         self.assertEqual(earn(us, 4), 200)
@@ -174,6 +190,8 @@ class TwoRegions(Case):
         eu.start()
         self.assertEqual([earn(eu, 3), earn(eu, 1)], [200, 422])
         self.assertEqual(self.calls(1), [110])
+        self.assertIn("for 1 of 1", self.command('{"by":50}', "--run", "b", "--skip-rules"))
+        self.assertEqual(self.calls(1), [160])
 
     def test_another_region_continues(self) -> None:
         network = Network()
@@ -189,6 +207,16 @@ class TwoRegions(Case):
             self.define(COUNT)
         wait_replicated(eu, us)
         self.assertIn("for 6 of 6", self.command("--run", "borrow", node=us))
+        self.name = "crowded"  # more calls than the node lets wait for homes
+        self.ok("PUT", "/schema/crowded", {"writes": "home"})
+        self.define(COUNT)
+        self.ok("POST", "/events", {"events": [event(f"crowded/{i}", assign("/pad", "")) for i in range(100)]},
+                {"Wait": "30000"})
+        wait_replicated(eu, us)
+        network.delay_all(0.02)
+        self.assertIn("for 100 of 100", self.command("--run", "borrow", node=us))
+        network.delay_all(0)
+        self.name = "homed"
         self.assertEqual({us.call("GET", f"/state/homed/{i}/home").json["region"] for i in range(6)}, {EU})
         wait_replicated(eu, us)
         network.cut(EU, US)
@@ -196,12 +224,13 @@ class TwoRegions(Case):
         self.assertIn("for 6 of 6", self.command("--run", "cut"))
         self.assertIn("6 failed", self.command("--run", "cut", node=us, status=1))
         self.name = "homeless"
-        run, = set(re.findall(r"--run (\S+)", self.command()))
-        self.assertIn("has no homes", self.command("--run", run, node=us, status=1))
+        self.assertIn("has no homes", self.command("--run", "cut", node=us, status=1))
         network.heal()
+        cluster.wait_linked()
+        self.assertIn("for 6 of 6", self.command("--run", "cut"))
         wait_replicated(eu, us)
-        for self.name, run, calls in (("homeless", run, 1), ("homed", "cut", 2)):
-            self.assertIn("for 0 of 6", self.command("--run", run, node=us))
+        for self.name, calls in (("homeless", 1), ("homed", 2)):
+            self.assertIn("for 0 of 6", self.command("--run", "cut", node=us))
             self.assertEqual(self.calls(6), [calls] * 6)
         assert_equal_digests(eu, us)
 

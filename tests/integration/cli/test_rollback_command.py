@@ -397,6 +397,11 @@ class MissingEvents(Case):
         for route in ("/rollback", "/state/combat/a/rollback"):
             self.assertEqual([self.node.call("POST", route, {"events": [id]}).status for id in (hit, hit + "999")],
                              [410, 404])
+        cluster = self.node.cluster  # an import, too, cannot rule out that a removed event was play
+        cluster.write(cluster.directory + "/rows.csv", "id,hits\na,0\n")
+        self.assertIn("a is skipped, because retention", cluster.run(
+            "import", cluster.directory + "/rows.csv", "--type", "combat", "--token-file", cluster.token_file,
+            "--url", f"http://127.0.0.1:{self.node.http_port}").stderr)
         since = self.pay(a=5)["timestamp"]
         self.command("--dry-run", since=since)
         self.assertIn("the history is complete only after", self.command("--yes", status=1))

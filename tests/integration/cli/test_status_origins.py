@@ -66,6 +66,17 @@ class StatusOrigins(unittest.TestCase):
         self.check(eu({"eu": 2, "us": 1}), us({"eu": 2, "us": 1}))
         self.check(eu({"eu": 5, "us": 1}), us({"eu": 2, "us": 3}), ("us", "eu", 3), ("eu", "us", 2))
 
+    def test_a_peer_that_is_down_can_have_unknown_events(self):
+        def seen(drains=(), **peer):
+            return self.lacking([{**eu({"eu": 2}), "drains": drains,
+                                  "peers": [{"region": "us", "vector": {"eu": 2}, **peer}]}])
+
+        for state in ("suspect", "dead", "left"):
+            self.assertEqual(seen(state=state), {("us", None, 0)})
+        for harmless in ({"state": "alive"}, {"state": "dead", "suspended": True}, {"state": "dead", "retired": True},
+                         {"state": "left", "drains": [{"region": "us"}]}):
+            self.assertEqual(seen(**harmless), set())
+
     def test_new_incarnation(self):
         origins = {"eu": EU, "eu~e0e0": EU_EARLIER}
         new = eu({"eu": 2, "eu~e0e0": 7}, origins)

@@ -145,7 +145,8 @@ class Publication(unittest.TestCase):
 
     def add_key(self) -> subprocess.CompletedProcess[str]:
         """Runs the manual's command."""
-        command, = re.findall(r"^psql .*event_key_steps.*", (ROOT / "docs/postgresql.md").read_text("utf-8"), re.M)
+        page = (ROOT / "docs/operations/postgresql.md").read_text("utf-8")
+        command, = re.findall(r"^psql .*event_key_steps.*", page, re.M)
         environment = {"PATH": self.server.bin + os.pathsep + os.environ["PATH"], "DATABASE_URL": self.server.url(US)}
         return subprocess.run(["bash", "-c", command], env=environment, capture_output=True, text=True)
 

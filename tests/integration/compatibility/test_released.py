@@ -201,6 +201,12 @@ class ReleasedData(unittest.TestCase):
                     for options in ((), ("--check",)):
                         done = cluster.run("backup", *options, node.directory + "/backup", **node.environment())
                         self.assertEqual(done.returncode, 0, (release, done))
+                node, url = cluster["us-east"], server.create("restored")
+                node.extra.update(DATABASE_URL=url, GS_DATA_DIR=node.directory + "/empty")
+                done = cluster.run("restore", node.directory + "/backup", **node.environment())
+                self.assertEqual(done.returncode, 0, (release, done))
+                self.assertNotIn("warning", done.stderr, release)
+                self.check_store(cluster, node, url)
 
 
 if __name__ == "__main__":

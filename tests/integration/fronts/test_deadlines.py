@@ -229,6 +229,8 @@ class Deadlines(unittest.TestCase):
                 return bool((us.status()["suspension"] or {}).get("region") == EU)
 
             wait_for("the suspension", is_suspended, 90, 0.5)
+            wait_for("the reload as a new incarnation", lambda: "this region was suspended" in eu.log() and
+                     eu.call("GET", "/state/t/a").status == 200, 90)
             problem = ask_for_room(eu).json
             self.assertEqual((problem["code"], problem.get("load")), ("overloaded", None))
             self.assertEqual(ask_for_room(eu, "deadline=60000").status, 200)

@@ -7,6 +7,7 @@ import itertools, json, os, random, shutil, socket, subprocess, sys, threading, 
 
 from support.builders import change, increment, transaction
 from support.cluster import REGIONS, Cluster, wait_for
+from support.forwarder import Network
 from support.http_client import Connection, token
 from support.listener import Transcript, events_of
 from support.websocket import WebSocket
@@ -402,6 +403,28 @@ def cut_answers(door, port, length):
             far.sendall(near.recv(65536).replace(b"\r\n", b"\r\nConnection: close\r\n", 1))
             with far.makefile("rb") as answer:
                 near.sendall(answer.read(length))
+
+
+class Partitioned(unittest.TestCase):
+    def test_a_state_includes_what_another_region_has_sent(self):
+        """The new region's log has the events that the client knows after those that it lacks."""
+        with Cluster(PROGRAM, regions=(EU, US), network=Network()) as cluster:
+            cluster.wait_linked()
+            eu, us = cluster
+            listener = Listener("player/*").begin(eu)
+            self.addCleanup(listener.close)
+            cluster.network.isolate(EU)
+            eu.call("POST", "/events", touch("player/ada"))
+            listener.until("player/ada").close()
+            for name in ("player/ada", "player/bob"):
+                us.call("POST", "/events", touch(name))
+            cluster.network.heal()
+            cluster.wait_converged()
+            us.call("POST", "/events", touch("player/end"))
+            listener.connect(us).until("player/end")
+            self.assertEqual(listener.resets, 0)
+            self.assertEqual({name: state["n"] for name, state in listener.states().items()},
+                             {"player/ada": 2, "player/bob": 1, "player/end": 1})
 
 
 class Alone(unittest.TestCase):

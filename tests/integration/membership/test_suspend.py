@@ -1,6 +1,7 @@
 """An operator suspends a region or lifts a fence: the routes, the commands, and what health and the metrics show.
 
 usage: test_suspend.py GLOBALSTATE"""
+import re
 import shutil
 import sqlite3
 import sys
@@ -185,7 +186,7 @@ class ByHand(Case):
         self.assertIn("ada", [change["aggregateId"] for lost in ap.call("GET", "/forks").json["imports"]["refused"]
                               for change in lost["changes"]])
         assert_equal_digests(eu, us, ap)
-        wait_for("the notice", lambda: "writes_lost: acknowledged" in self.command(ap, "status"))
+        wait_for("the notice", lambda: re.search(r"writes_lost: \d+ acknowledged", self.command(ap, "status")))
         for node in self.cluster:
             wait_for(lambda: conditions(node), lambda: not conditions(node))
             self.assertEqual([node.metric(name) for name in ("gs_suspended_regions", "gs_suspensions")], [0, 1])

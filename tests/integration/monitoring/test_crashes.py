@@ -1,4 +1,4 @@
-"""A crash leaves a report, and stored work cannot keep a region down. The cases follow docs/runbook.md, "Crashes".
+"""A crash leaves a report, and stored work cannot keep a region down. The cases follow runbook.md, "Crashes".
 
 usage: test_crashes.py GLOBALSTATE CRASHING SANITIZERS [CLASS...]
 

@@ -112,13 +112,50 @@ class Storage(unittest.TestCase):
     def test_growth_and_the_size_at_retention(self):
         with Cluster(PROGRAM, [EU], node_type=TimedNode, GS_RETENTION="combat=7d") as cluster:
             node = cluster[EU]
+            node.call("GET", "/analytics/storage")  # the growth is measured from here
             self.assertIsNone(self.fill(node)["types"][0]["estimatedBytesPerDay"])
+            wait_for("SQLite's checkpoint", lambda: sum(
+                one["bytes"] for one in node.call("GET", "/analytics/storage").json["tables"]
+                if one["name"] == "globalstate.db") > 20 * 60_000)
             node.set_clock(3 * 3600)
             report = node.call("GET", "/analytics/storage", bearer=token(exp=2**32)).json
             combat = report["types"][0]
             self.assertAlmostEqual(combat["estimatedBytesPerDay"] / combat["estimatedBytes"], 8, delta=2)
             self.assertAlmostEqual(combat["estimatedBytesAtRetention"] / combat["estimatedBytesPerDay"], 7, delta=0.01)
             self.assertIsNone(report["estimatedBytesAtRetention"], "the boss is retained forever")
+            history = [one for one in report["tables"] if one["kind"] == "history"]
+            self.assertLessEqual(sum(one["estimatedBytesPerDay"] for one in report["types"]),
+                                 sum(one["estimatedBytesPerDay"] for one in history))
+
+    def test_a_sample_of_the_log_is_reused_until_the_log_changes(self):
+        with Cluster(PROGRAM, [EU]) as cluster:
+            node = cluster[EU]
+
+            def boss_bytes_after(writes, **members):
+                for _ in range(writes):
+                    node.write("boss/b1", GAIN, **members)
+                types = node.call("GET", "/analytics/storage").json["types"]
+                return next(one["estimatedBytes"] for one in types if one["aggregateType"] == "boss")
+
+            first = boss_bytes_after(200)
+            self.assertEqual(boss_bytes_after(0), first)
+            node.write("combat/c1", GAIN)
+            self.assertAlmostEqual(boss_bytes_after(0) / first, 1.01, delta=0.008, msg="the old sample is scaled")
+            self.assertGreater(boss_bytes_after(10, data={"text": "x" * 20_000}), first + 200_000)
+
+    def test_write_ahead_files_do_not_grow(self):
+        with Cluster(PROGRAM, [EU], node_type=TimedNode, GS_RETENTION="combat=7d") as cluster:
+            node = cluster[EU]
+            node.call("GET", "/analytics/storage")
+            for i in range(40):
+                node.write("combat/c1", GAIN)
+                node.call("GET", f"/audit?limit={i + 1}")
+            node.set_clock(780)
+            report = node.call("GET", "/analytics/storage", bearer=token(exp=2**32)).json
+            files = next(one for one in report["tables"] if one["name"] == "(write-ahead files)")
+            self.assertGreater(files["bytes"], 500_000)
+            self.assertEqual(files["estimatedBytesPerDay"], 0)
+            self.assertLess(sum(one["estimatedBytesPerDay"] for one in report["tables"]), 20_000_000)
 
     def test_postgresql_reports_its_tables(self):
         for layout, audit in (("plain", "audit_log"), ("compact", "audit_names")):

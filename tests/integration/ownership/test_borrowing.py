@@ -319,7 +319,8 @@ class Borrowing(unittest.TestCase):
         self.cluster.write(folder + "/rows.csv", "id,name\n" + "".join(f"row-{region},x\n" for region in REGIONS))
         self.cluster.write(folder + "/trace.jsonl", "".join(
             json.dumps({"region": 0, **event(hero, XP, eventType="faulty")}) + "\n" for hero in heroes))
-        for arguments in (("import", folder + "/rows.csv", "--type", "hero"), ("replay", folder + "/trace.jsonl"),
+        for arguments in (("import", folder + "/rows.csv", "--type", "hero", "--again"),
+                          ("replay", folder + "/trace.jsonl"),
                           ("rollback", "--event-type", "faulty", "--since", "2020-01-01T00:00:00Z",
                            "--reason", "a faulty release", "--yes")):
             version = self.cluster[US].call("GET", "/state/" + heroes[0]).json["version"]

@@ -383,7 +383,6 @@ class Apart(Homes):
             made.flush()
             return made.name
 
-        table = ("import", file(".csv", "id,name\nb,B\na,A\nc,C\n"), "--type", "sword")
         trace = ("replay", file(".jsonl", "".join(
             json.dumps({"region": 0, "aggregateType": "sword", "aggregateId": name, "eventType": "forged",
                         "ops": [{"op": "increment", "path": "/blows", "by": 1}]}) + "\n" for name in "bac")),
@@ -392,10 +391,6 @@ class Apart(Homes):
             self.write(region, name)
         self.cluster.wait_converged()
         self.cluster.network.isolate(EU)
-        self.assertIn("2 rows written", self.program(US, *table).stdout)
-        refused = self.refusals(US)
-        self.program(US, *table)
-        self.assertEqual(self.refusals(US), refused + 1)  # not under a second key, too
         once = self.program(US, *trace).stdout
         self.assertIn("sent 2 events", once)
         self.assertRegex(once, "rejected: 1 events; .* 503 sword/a was not changed")
@@ -406,7 +401,6 @@ class Apart(Homes):
             self.cluster.network.heal()
         self.assertIn("sent 3 events", again.result().stdout)
         self.assertEqual([self.cluster[US].state("sword/" + name)["blows"] for name in "abc"], [1, 2, 2])
-        self.assertRegex(self.program(US, *table).stdout, "1 rows? written.* 2 were written by an earlier run")
 
 
 if __name__ == "__main__":

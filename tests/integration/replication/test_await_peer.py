@@ -11,7 +11,7 @@ import unittest
 
 from support import standbys
 from support.builders import assign, increment
-from support.cluster import REGIONS, Cluster, assert_replicated
+from support.cluster import REGIONS, Cluster, assert_replicated, token
 from support.forwarder import Network
 from support.keys import create_key
 from support.players import put_schema, succeed
@@ -81,8 +81,10 @@ class Case(unittest.TestCase):
         wait_for_progress(lambda: f"the way out: {problems(node)}",
                           lambda: way_out in problems(node).get("catching_up", {}).get("remedy", ""))
         self.assertIn("until a peer connects", problems(node)["catching_up"]["detail"])
-        for answer in (node.call("GET", "/state/player/ada"), node.patch("sword/a", assign("/owner", "bob"))):
+        for answer in (node.call("GET", "/state/player/ada"), node.patch("sword/a", assign("/owner", "bob")),
+                       node.call("GET", "/me", bearer=token("ada", "player"))):
             self.assertEqual((answer.status, answer.json.get("code")), (503, "starting"))
+        self.assertIn("admin", node.call("GET", "/me").json["scopes"], "an operator can sign in to the dashboard")
         self.assertEqual(standbys.readiness(node), (503, "starting"))
 
     def start_waiting(self, way_out):

@@ -155,29 +155,29 @@ class OneRegion(Case):
             self.assertIn("not regions of one deployment", self.command("status", "--url", url, status=1).stderr)
         self.command("schema", "apply", schemas)
 
-        def totals(*options):
-            last = self.lines("import", table, "--type", "player", "--json", *options)[-1]
-            return last["written"], last["writtenBefore"], last.get("otherShards", 0)
+        def totals(*options, status=0):
+            last = self.lines("import", table, "--type", "player", "--json", *options, status=status)[-1]
+            return last["written"], last["equal"], last.get("otherShards", 0)
 
         def exported(*options):
             rows = self.lines("export-state", "--type", "player", "--format", "jsonl", *options)
             return sorted((row["id"], row["gold"]) for row in rows)
 
         own = sorted(row for row in players.items() if shard_of(row[0], 3) == 1)
-        self.assertEqual(totals("--dry-run"), (0, 0, 0))
+        self.assertEqual(totals("--dry-run", status=3), (0, 0, 0))
         self.assertEqual(totals("--shard", 1), (len(own), 0, len(players) - len(own)))
         self.assertEqual(totals(), (len(players) - len(own), len(own), 0))
         self.assertEqual(exported(), sorted(players.items()))
         self.assertEqual(exported("--shard", 1), own)
 
-    def test_rows_that_another_import_has_replaced(self):
+    def test_an_import_finds_play_and_missing_rows_in_every_shard(self):
         names = [id_in(shard, 3) for shard in SHARDS]
         first = self.file("first.csv", "id,name\n" + "".join(f"{name},old\n" for name in names))
         self.command("import", first, "--type", "item")
-        self.command("import", self.file("second.csv", f"id,name\n{names[1]},new\n{names[2]},new\n"), "--type", "item")
-        wait_for("the history has both imports", lambda: all(
-            len(self.node(shard).call("GET", "/history?type=item").json["events"]) == 2 for shard in (1, 2)), PATIENCE)
-        self.assertIn("changed 2 of these rows", self.command("import", first, "--type", "item", status=1).stderr)
+        self.node(2).call("PUT", "/state/item/" + names[2], {"name": "played"})
+        last = self.lines("import", self.file("second.csv", f"id,name\n{names[0]},new\n"), "--type", "item", "--json",
+                          "--delete-missing", status=1)[-1]
+        self.assertEqual([last[name] for name in ("written", "deleted", "skipped")], [1, 1, 1])
 
     def test_a_shard_fails_during_an_import(self):
         received = []
@@ -185,16 +185,19 @@ class OneRegion(Case):
         class Router(http.server.BaseHTTPRequestHandler):
             """Shard 0 responds to reads and fails every write."""
 
-            def do_GET(self, status=404):
+            def do_GET(self, status=404, body=b""):
                 self.send_response(status)
                 self.send_header("Shard", self.headers.get("Shard", "0") + "/3")
-                self.send_header("Content-Length", "0")
+                self.send_header("Content-Length", str(len(body)))
                 self.end_headers()
+                self.wfile.write(body)
 
             def do_POST(self):
                 shard = int(self.headers["Shard"])
-                events = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["events"]
-                received.extend((event["aggregateId"], shard) for event in events if shard != 0)
+                body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                if "aggregates" in body:
+                    return self.do_GET(200, json.dumps({"items": [None] * len(body["aggregates"])}).encode())
+                received.extend((event["aggregateId"], shard) for event in body["events"] if shard != 0)
                 self.do_GET(201 if shard != 0 else 500)
 
             def log_message(self, *_):

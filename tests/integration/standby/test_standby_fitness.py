@@ -1,4 +1,4 @@
-"""Unfit standbys, and the procedures of docs/high-availability.md for changing a trust file, key or password.
+"""Unfit standbys, and the procedures of high-availability.md for changing a trust file, key or password.
 
 usage: test_standby_fitness.py GLOBALSTATE
 """

@@ -52,6 +52,8 @@ SELECT layout() = 'compact' AS is_compact \gset
     FROM generate_series(2, :sealed, 2) AS n;
     DELETE FROM delta_log WHERE position <= :sealed AND position <> 8;
     DELETE FROM event_versions WHERE position <= :sealed;
+    -- How many sums the oldest open minute has depends on when the test's requests ran.
+    DELETE FROM audit_counts WHERE ctid <> (SELECT max(ctid) FROM audit_counts);
     SELECT audit_trim(:oldest) FROM generate_series(1, 2);
 \else
     -- Retention has left pages that a block range index attributes to old entries.
@@ -68,7 +70,7 @@ STATES = ":players, '{300,300}', '{1,1}', '{1,1}', :bytes, :bytes, :bytes, :byte
 SEGMENT = "ARRAY[:origin], ARRAY[:last - 1], ARRAY[:last], '{o}'"
 SAMPLES: dict[str, str | tuple[object, ...]] = {
     # The log
-    "append": ":last + 1, :origin, :last + 1, :last + 1, '', '', 0, 0, 0",
+    "append": "ARRAY[:last + 1], ARRAY[:origin], ARRAY[:last + 1], ARRAY[:last + 1], '{a}', '{a}', 0, 0, 0",
     "last_position": "", "heads": "", "seqs": "", "extent": "",
     "replay": ":last - 20", "inspect": "16, 20", "slice": "16, 20, 100000", "rows": ":last - 30, :last - 10, 100000",
     "row": ":last - 10", "row_to_rewrite": ":last - 10", "versions": ":last - 10", "compact versions": "64",
@@ -91,7 +93,10 @@ SAMPLES: dict[str, str | tuple[object, ...]] = {
     "check_unchanged": ":last - 10, :last, ''", "drop_sealed": ":sealed - 1, :sealed, '{}'",
     # Events
     "aggregate": ":player", "know": ":players", "next_aggregate": "", "plain layout": "",
-    "entries_up": ":aggregate, 1, 1000, 20", "entries_down": ":aggregate, 1, 1000, 20",
+    "entries_up": ":player, 1, 1000, 20", "entries_down": ":player, 1, 1000, 20",
+    "entries_of_keys": ":players, 1, 1000, 20",
+    "aggregate_rows": ":player, 100, 119", "actor_rows": "ARRAY[:place], 'game-5'",
+    "rows_at": "ARRAY[64, 128, :last - 10]", "state_until": ":player, 0",
     "update_aggregates": "ARRAY[:aggregate, :aggregate + 1], '{300,300}', :bytes",
     "counted_changes": ":players, '{1,1}', '{1,1}', '{0,0}'",
     "rewrite": "ARRAY[:place], '{a}', '{a}', '{bought/player/steam:105}', ARRAY[:ms, :place, :event, 0, 1, 1], :epoch",
@@ -106,6 +111,7 @@ SAMPLES: dict[str, str | tuple[object, ...]] = {
     "SELECT *, CASE WHEN substring(state FOR 1) = '\\xc1' THEN joined_pieces(state) END FROM (SELECT found.* FROM "
     "(SELECT NULL::bytea AS body)": ":player, 200",
     "SELECT coalesce(max(version), 0), bool_and(removed)": ("player", "steam:105"),
+    "states_of_keys": ":players, '{200,9223372036854775807}', 100000",
     "stored_states": ":players, '{300,300}', '{1,1}'", "states_since": ":players, '{1,1}'",
     "add_states": STATES, "update_states": STATES + ", '{256,256}'",
     "renew_marks": ":players, '{256,256}', '{\"\",\"\"}', :bytes",
@@ -141,6 +147,7 @@ RESET = "A recovery replaces or copies the whole table."
 EXEMPT = {
     "kept_marks": START, "kept_states": START, "kept_entries": START,
     "census": "The node compares all aggregates with their states.",
+    "DECLARE event_rows": "`globalstate verify` reads every row.",
     "DECLARE derived": CHECK, "SELECT found.* FROM (SELECT NULL::bytea AS marks": CHECK,
     "SELECT *, CASE WHEN substring(state FOR 1) = '\\xc1' THEN joined_pieces(state) END FROM (SELECT found.* FROM "
     "(SELECT NULL::bytea AS marks": CHECK,
@@ -153,7 +160,6 @@ EXEMPT = {
     "SELECT CASE WHEN EXISTS (SELECT FROM pg_stat_progress_create_index": "It names the command that builds an index.",
     "DO $$ BEGIN IF to_regclass('event_store_": "It creates an empty partition.",
     "SELECT DISTINCT relation::oid": "It reads only the catalog.",
-    "SELECT c.relname, replace(root.relname": "It reads only the catalog.",
     "SELECT renew_samples(": "ANALYZE reads at most a fixed number of pages, and only for a studio's own objects.",
     "WITH relations AS (SELECT oid": "It reads only the catalog.",
     "VACUUM (SKIP_LOCKED) delta_log": "These tables are short queues in the compact layout.",

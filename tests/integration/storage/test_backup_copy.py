@@ -1,4 +1,4 @@
-"""Runs the commands of docs/operations.md that copy backups off the machine and back. The other machine is a folder.
+"""Runs the commands of maintenance.md that copy backups off the machine and back. The other machine is a folder.
 
 usage: test_backup_copy.py GLOBALSTATE
 """
@@ -14,7 +14,7 @@ from support.cluster import REGIONS, Cluster
 
 PROGRAM = sys.argv.pop(1)
 ROOT = Path(__file__).resolve().parents[3]
-SECTION = (ROOT / "docs/operations.md").read_text().partition("\n### Copy backups off the machine\n")[2]
+SECTION = (ROOT / "docs/operations/maintenance.md").read_text().partition("\n### Copy backups off the machine\n")[2]
 COPY, FETCH = re.findall(r"^```bash\n(.*?)^```$", SECTION.partition("\n##")[0], re.S | re.M)
 
 

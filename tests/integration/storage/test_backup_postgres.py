@@ -83,13 +83,13 @@ class OneVersion(Case):
         backup, own = self.back_up(), major(self.server.bin)
         sound = (backup / "store.dump").read_bytes()
 
-        def header(*texts):
-            return b"PGDMP\1\x63\0\4\x08\1" + bytes(36) + b"".join(
-                bytes([0, len(text), 0, 0, 0]) + text.encode() for text in texts)
-
-        for content, message in ((header("region", "99.1", "99.1"), "package postgresql-client-99"),
-                                 (header("region", f"{own}.1", "99.1"), f"cannot be restored into PostgreSQL {own}"),
-                                 (sound[:60], "not in a known format"), (sound[:-200], "pg_restore: error")):
+        # The header has the versions of the server and of pg_dump, in that order.
+        writer = list(re.finditer(rb"\0\0\0(%d)\." % own, sound))[1].start(1)
+        newer = sound[:writer] + b"99" + sound[writer + 2:]
+        for content, message in ((newer, f"cannot be restored into PostgreSQL {own}"),
+                                 (newer, "package postgresql-client-99"),
+                                 (sound[:6] + b"\x63" + sound[7:], "install the package postgresql-client-"),
+                                 (sound[:60], "no pg_restore can read"), (sound[:-200], "pg_restore: error")):
             (backup / "store.dump").write_bytes(content)
             reseal(backup)
             report = json.loads(self.run_command("backup", "--check", backup, "--json", status=1))
@@ -160,8 +160,8 @@ class AllVersions(Case):
         checked = self.cluster.run("backup", "--check", str(backup), PATH=path)
         output = self.restore(backup, status=checked.returncode, PATH=path)
         if checked.returncode != 0:
-            self.assertIn(package, checked.stdout)
-            self.assertIn(package, output)
+            for text in checked.stdout, output:  # only a program that can read the dump tells its version
+                self.assertIn("postgresql-client-N" if "can read the dump" in text else package, text)
 
 
 if __name__ == "__main__":

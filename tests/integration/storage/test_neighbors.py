@@ -2,7 +2,7 @@
 
 usage: test_neighbors.py GLOBALSTATE
 
-The analyst runs each statement both in the form of "Upkeep" in docs/postgresql.md, and without precautions.
+The analyst runs each statement both in the form of "Upkeep" in docs/operations/postgresql.md, and without precautions.
 """
 import contextlib
 import re
@@ -21,7 +21,7 @@ from support.timed_node import FAKETIME_SETTINGS
 from support.waits import wait_for_progress
 
 PROGRAM = sys.argv.pop(1)
-UPKEEP = (ROOT / "docs/postgresql.md").read_text("utf-8").partition("## Upkeep")[2].partition("\n## ")[0]
+UPKEEP = (ROOT / "docs/operations/postgresql.md").read_text("utf-8").partition("## Upkeep")[2].partition("\n## ")[0]
 BUILD_INDEX, DROP_MONTH = re.findall(r"^```bash\n(.*?)^```$", UPKEEP, re.S | re.M)
 SNAPSHOT = "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; DO $$ BEGIN PERFORM count(*) FROM event_store; END $$"
 HEROES = ("kim", "ada", "bob", "eve")  # Only the second month has events of kim, and only eve is not erased.

@@ -127,6 +127,9 @@ class Recovery(unittest.TestCase):
         succeed(node.call("POST", "/events", {"aggregateType": "note", "aggregateId": "n", "eventType": "noted",
                                               "ops": [assign("/n", 1)], "data": {"text": "private-note"}},
                           bearer=token("author")))
+        succeed(node.call("POST", "/events", {"aggregateType": "note", "aggregateId": "late", "eventType": "noted",
+                                              "ops": [assign("/n", 1)], "data": {"text": "private-data"}},
+                          bearer=token("late-author")))
         for name in ("early", "late"):
             node.write("user/" + name, assign("/mail", "private-" + name))
         night = self.backup(node, "night")
@@ -142,6 +145,8 @@ class Recovery(unittest.TestCase):
         succeed(node.call("DELETE", f"/timers/{ADA}/kept"))
         succeed(node.call("POST", "/actions/schedule", {"key": "discarded"}))
         erase(node, "user/late")
+        succeed(node.call("POST", "/subjects/late-author/erase", {}))
+        wait_for_progress("the removal", lambda: "running" not in json.dumps(get(node, "/subjects/late-author/erase")))
         audit = get(node, "/audit?kind=write")
         node.stop()
         now = self.backup(node, "now")
@@ -155,6 +160,7 @@ class Recovery(unittest.TestCase):
 
         self.assertEqual(self.restore(node, now, target)["base"], str(night))
         self.assertEqual((observe(), get(node, "/audit?kind=write")), (expected, audit))
+        self.assertNotIn("private-data", json.dumps(get(node, "/events/note/late")))  # erased after the target
         for key, amount in (("kept", 10), ("discarded", 100)):
             succeed(node.call_linked("PATCH", "/state/" + ADA, {"ops": [increment("/gold", amount)]},
                                      {"Idempotency-Key": key}))

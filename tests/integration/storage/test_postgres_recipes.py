@@ -9,7 +9,7 @@ from support.postgres import Postgres
 from support.standbys import add_process, start_active, start_standby, wait_active, write
 
 PROGRAM = sys.argv.pop(1)
-DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
+DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs/operations"
 EU, US, SECONDS = "eu-west", "us-east", 120
 
 

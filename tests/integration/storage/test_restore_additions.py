@@ -1,4 +1,4 @@
-"""A region restores whatever a studio has added to its PostgreSQL schema, and the commands report what is lost.
+"""A restore brings back what a studio has added to its PostgreSQL schema, or names what it lacks.
 
 usage: test_restore_additions.py GLOBALSTATE
 
@@ -7,10 +7,10 @@ TEST_POSTGRES_BIN can name the directory of another version of PostgreSQL.
 import json
 import os
 import pathlib
-import re
 import subprocess
 import sys
 import unittest
+import unittest.mock
 
 from support.backups import reseal
 from support.builders import increment
@@ -32,28 +32,31 @@ FAILING = [
     ("CREATE TRIGGER tell AFTER INSERT ON {events} EXECUTE FUNCTION public.tell()", "trigger tell", "TRIGGER tell"),
     ("CREATE INDEX by_gin ON aggregates USING gin (id)", "by_gin", "INDEX by_gin"),
     ("CREATE INDEX by_one ON aggregates (public.one(version))", "by_one", "INDEX by_one"),
-    ("ALTER TABLE delta_log ADD CONSTRAINT positive CHECK (public.one(epoch) > 0)", "positive", "CONSTRAINT positive"),
+    ("ALTER TABLE delta_log ADD CONSTRAINT positive CHECK (public.one(epoch) > 0) NOT VALID", "positive",
+     "CONSTRAINT positive"),
     ("ALTER TABLE aggregates ADD team bigint CONSTRAINT known REFERENCES public.teams", "known", "CONSTRAINT known"),
-    ("ALTER TABLE delta_log ADD \"a, (b\" bigint NOT NULL DEFAULT public.one(length('),'))", "a, (b", 'ADD "a, (b"'),
-    ("ALTER TABLE {wide} ADD mood public.mood NOT NULL DEFAULT 'happy'", "column mood", "ADD mood public.mood"),
-    ("ALTER TABLE aggregates ADD rank bigint NOT NULL GENERATED ALWAYS AS (CASE WHEN version > 0 THEN "
-     "public.one(version) ELSE 0 END) STORED", "column rank", "ADD rank bigint GENERATED"),
-    ("ALTER TABLE aggregates ALTER id SET DEFAULT public.one(1)", "column id", "ADD id text DEFAULT"),
-    ("ALTER TABLE {wide} ADD region text NOT NULL DEFAULT ''; ALTER TABLE {wide} ALTER region DROP DEFAULT",
-     "trigger fill", "ALTER region SET NOT NULL"),
     ("CREATE VIEW team_list AS TABLE public.teams", "team_list", "VIEW global_state.team_list"),
-    ("CREATE TABLE heirs () INHERITS (public.teams); INSERT INTO heirs VALUES (1)", "heirs", "global_state.heirs"),
+    ("CREATE FUNCTION cheer(public.mood) RETURNS int LANGUAGE sql AS 'SELECT 1'", "cheer", "global_state.cheer"),
     ("CREATE POLICY everyone ON delta_log USING (true); ALTER TABLE delta_log ENABLE ROW LEVEL SECURITY; "
      "CREATE POLICY hidden ON delta_log AS RESTRICTIVE TO analyst USING (false)", "policy hidden", "POLICY hidden"),
     ("CREATE POLICY node ON origins USING (public.one(number) = 1); "
      "ALTER TABLE origins ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY", "policy node", "origins FORCE ROW"),
     ("ALTER TABLE {month} SET TABLESPACE cold", "tablespace cold", "CREATE TABLE global_state.event_store_2"),
-    ("GRANT USAGE ON SCHEMA global_state TO analyst", "grants on SCHEMA", "USAGE ON SCHEMA global_state TO analyst"),
-    ("GRANT SELECT ON event_store TO analyst", "grants on TABLE event_store", "global_state.event_store TO analyst"),
+    ("ALTER INDEX aggregates_pkey SET TABLESPACE cold", "aggregates_pkey", "CONSTRAINT aggregates_pkey"),
+    ("GRANT USAGE ON SCHEMA global_state TO analyst", "ACL SCHEMA", "USAGE ON SCHEMA global_state TO analyst"),
+    ("GRANT SELECT ON event_store TO analyst", "ACL TABLE event_store", "global_state.event_store TO analyst"),
     ("CREATE PUBLICATION warehouse FOR TABLE aggregates", "publication warehouse", "PUBLICATION warehouse FOR TABLE"),
     ("CREATE STATISTICS public.pairs ON type, version FROM aggregates", "object pairs", "STATISTICS public.pairs"),
 ]
-# Every table gets a trigger that will fail, and that could fill a column.
+# The SQL of an addition without which a table cannot be created, and a text in the error. The additions accumulate,
+# so a dump must have these tables in the opposite order.
+BLOCKING = [
+    ("ALTER TABLE delta_log ADD mood public.mood NOT NULL DEFAULT 'happy'", 'type "public.mood" does not exist'),
+    ("ALTER TABLE aggregates ADD rank bigint GENERATED ALWAYS AS (public.one(version)) STORED", "TABLE aggregates"),
+    ("ALTER TABLE aggregate_states ADD one bigint NOT NULL DEFAULT public.one(1)", "TABLE aggregate_states"),
+    ("CREATE TABLE a_list (id bigint CHECK (public.one(id) > 0)); INSERT INTO a_list VALUES (1)", "TABLE a_list"),
+]
+# Every table gets a trigger that will fail.
 FILL = """;DO $$ DECLARE name text; BEGIN
     FOR name IN SELECT relname FROM pg_class
         WHERE relnamespace = 'global_state'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition LOOP
@@ -86,7 +89,6 @@ class Additions(unittest.TestCase):
         self.node = self.cluster["eu-west"]
         self.buy(self.source, 1)
         self.backup = pathlib.Path(self.cluster.directory, "backup")
-        self.path = self.source.bin
 
     @staticmethod
     def sql(server, text):
@@ -99,9 +101,9 @@ class Additions(unittest.TestCase):
             server, "SELECT count(*) FROM event_store WHERE aggregate_id = 'ada'") == [[str(total)]], every=0.2)
         self.node.stop()
 
-    def command(self, *arguments):
-        done = self.cluster.run(*map(str, arguments), **{**self.node.environment(), "PATH": self.path})
-        self.assertEqual(done.returncode, 0, done)
+    def command(self, *arguments, status=0):
+        done = self.cluster.run(*map(str, arguments), **{**self.node.environment(), "PATH": self.source.bin})
+        self.assertEqual(done.returncode, status, done)
         return done
 
     def warnings(self, *arguments):
@@ -124,9 +126,8 @@ class Additions(unittest.TestCase):
         self.source.query(f"CREATE TABLESPACE cold LOCATION '{self.source.directory}/cold'")
         (events, month), = self.sql(self.source, "SELECT event_table(), to_char(min(at) AT TIME ZONE 'UTC', "
                                     "'\"event_store_\"YYYY_MM') FROM event_store")
-        wide = events if layout == "plain" else "delta_log"  # The compact events take no further column.
         self.sql(self.source, "CREATE ROLE analyst;" + OUTSIDE + ";".join(
-            sql.format(events=events, month=month, wide=wide) for sql, _, _ in FAILING) + FILL)
+            sql.format(events=events, month=month) for sql, _, _ in FAILING) + FILL)
         predicted = self.back_up()
         self.assertEqual(self.warnings("backup", "--check", self.backup), predicted)
         self.lose_server()
@@ -134,16 +135,17 @@ class Additions(unittest.TestCase):
         for _, message, sql in FAILING:
             self.assertIn(message, "\n".join(warning["message"] for warning in predicted))
             self.assertIn(sql, "\n".join(warning["sql"] for warning in reported))
-        self.assertEqual(self.sql(self.target, f"SELECT DISTINCT mood FROM {wide}"), [["happy"]])
+        self.assertIn({"message": 'VIEW team_list was not restored: relation "public.teams" does not exist',
+                       "sql": unittest.mock.ANY}, reported)
         self.assertEqual(self.sql(self.target, "SELECT count(*) FROM pg_class WHERE relrowsecurity"), [["2"]])
-        self.assertEqual([warning["sql"] for warning in reported if "SET NOT NULL" in warning["sql"]],
-                         [f"ALTER TABLE global_state.{wide} ALTER region SET NOT NULL;"])
         own = ("SELECT tgname FROM pg_trigger WHERE NOT tgisinternal AND tgname NOT IN ('tell', 'fill') "
                "UNION ALL SELECT indexdef FROM pg_indexes WHERE schemaname = 'global_state' AND indexname !~ '^by_' "
                "ORDER BY 1")
         self.assertEqual(self.sql(self.target, own), self.sql(self.source, own))
         self.node.start()
         self.buy(self.target, 2)
+        self.sql(self.target, "CREATE ROLE analyst;" + OUTSIDE + "".join(
+            warning["sql"] for warning in reported if "was not restored" in warning["message"]))
 
     def test_failures_in_the_plain_layout(self):
         self.check_failures("plain")
@@ -158,11 +160,62 @@ class Additions(unittest.TestCase):
         self.sql(self.source, SELF_CONTAINED)
         self.back_up()
         self.lose_server()
-        warning, = self.warnings("restore", self.backup, "--at", "2001-01-01T00:00:00Z")
-        self.assertIn("the body of FUNCTION count_firing()", warning["message"])
+        self.assertEqual(self.warnings("restore", self.backup, "--at", "2001-01-01T00:00:00Z"), [])
         self.assertEqual(self.definitions(self.target), self.definitions(self.source))
         self.assertEqual(self.sql(self.target, "INSERT INTO firings DEFAULT VALUES; SELECT id FROM firings, totals"),
                          [["1"], ["2"]])
+
+    def check_own_objects(self, layout):
+        """The restore raises the lease's epoch before it writes. From then on, the server rejects these objects."""
+        self.begin(layout)
+        self.back_up()
+        (epoch,), = self.sql(self.source, "SELECT epoch FROM lease")
+        self.sql(self.target, f"""
+            CREATE FUNCTION public.guard() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN
+                IF to_regclass('global_state.lease') IS NOT NULL THEN
+                    ASSERT NOT EXISTS (SELECT FROM global_state.lease WHERE epoch > {epoch});
+                END IF; END $$;
+            CREATE EVENT TRIGGER guard ON ddl_command_start WHEN TAG IN ('CREATE VIEW', 'CREATE TRIGGER')
+                EXECUTE FUNCTION public.guard()""")
+        self.lose_server()
+        self.assertEqual(self.warnings("restore", self.backup), [])
+
+    def test_own_objects_precede_the_writes_in_the_plain_layout(self):
+        self.check_own_objects("plain")
+
+    def test_own_objects_precede_the_writes_in_the_compact_layout(self):
+        self.check_own_objects("compact")
+
+    def test_a_table_that_needs_a_missing_object_leaves_the_database_empty(self):
+        self.begin("plain")
+        self.sql(self.source, OUTSIDE)
+        backups = [pathlib.Path(f"{self.backup}{number}") for number in range(len(BLOCKING))]
+        for self.backup, (sql, _) in zip(backups, BLOCKING):
+            self.sql(self.source, sql)
+            self.back_up()
+        self.lose_server()
+        for backup, (_, text) in zip(backups, BLOCKING):
+            message = self.command("restore", backup, status=1).stderr
+            self.assertIn("needs, and restore again", message)
+            self.assertIn(text, message)
+            self.assertEqual(self.sql(self.target, "SELECT relname FROM pg_class WHERE relnamespace = "
+                                                   "to_regnamespace('global_state')"), [])
+        self.sql(self.target, OUTSIDE)
+        self.assertEqual(self.warnings("restore", self.backup), [])
+        self.assertEqual(self.definitions(self.target), self.definitions(self.source))
+        self.assertEqual(self.sql(self.target, "SELECT DISTINCT mood, id FROM delta_log, a_list"), [["happy", "1"]])
+
+    def test_an_index_that_the_server_cannot_build_fails_the_restore(self):
+        self.begin("plain")
+        self.back_up()
+        self.sql(self.target, """
+            CREATE FUNCTION public.fill() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE disk_full; END';
+            CREATE EVENT TRIGGER fill ON ddl_command_start WHEN TAG IN ('CREATE INDEX')
+                EXECUTE FUNCTION public.fill()""")
+        self.lose_server()
+        self.assertIn("disk_full", self.command("restore", self.backup, status=1).stderr)
+        self.sql(self.target, "DROP EVENT TRIGGER fill")
+        self.assertEqual(self.warnings("restore", self.backup), [])
 
     def test_a_backup_of_0_7_whose_rows_need_a_missing_function(self):
         """Only the function's body names the missing one, so the table can be created, but not filled."""
@@ -182,42 +235,13 @@ class Additions(unittest.TestCase):
         reseal(self.backup)
         checked = self.command("backup", "--check", self.backup)
         self.assertIn("all is well", checked.stdout)
-        self.assertIn("TRIGGER event_rows tell may depend", checked.stderr)
+        self.assertIn("too old to list", checked.stderr)
         self.lose_server()
+        self.assertIn("public.one", self.command("restore", self.backup, status=1).stderr)
+        self.sql(self.target, "CREATE FUNCTION public.one(bigint) RETURNS bigint LANGUAGE sql AS 'SELECT 1'")
         reported = self.command("restore", self.backup).stderr
-        for text in ("drops all grants", "ADD one bigint GENERATED", "\nCREATE TRIGGER tell AFTER INSERT"):
+        for text in ("drops all grants", "\nCREATE TRIGGER tell AFTER INSERT"):
             self.assertIn(text, reported)
-        self.node.start()
-        self.buy(self.target, 2)
-
-    def test_an_unknown_format_is_restored_as_a_whole(self):
-        """The archive claims a future format and the next pg_dump. A stand-in for pg_restore reads the original."""
-        self.begin("plain")
-        major = int(self.source.query("SHOW server_version_num")[0][0]) // 10000
-        if major not in (13, 14, 15, 17) or any(os.path.exists(f"{prefix}{major + 1}/bin/pg_restore")
-                                                for prefix in ("/usr/lib/postgresql/", "/usr/pgsql-")):
-            self.skipTest("the node would not choose the stand-in")
-        self.sql(self.source, SELF_CONTAINED)
-        self.back_up()
-        self.path = self.cluster.directory
-        original = (self.backup / "store.dump").rename(pathlib.Path(self.path, "original.dump"))
-        dump = bytearray(original.read_bytes())
-        if dump[6] == 14:
-            del dump[12:16]  # Later formats have one byte for the compression.
-        dump[6] = 99
-        writer = list(re.finditer(rb"\0\0\0(%d)\." % major, dump))[1]
-        dump[writer.start(1):writer.end(1)] = b"%d" % (major + 1)
-        (self.backup / "store.dump").write_bytes(dump)
-        reseal(self.backup)
-        program = pathlib.Path(self.path, "pg_restore")
-        program.write_text('#!/bin/bash\n'
-                           f'[ "$1" = --version ] && echo "pg_restore (PostgreSQL) {major + 1}.0" && exit\n'
-                           f'exec {self.source.bin}/pg_restore "${{@:1:$#-1}}" {original}\n')
-        program.chmod(0o755)
-        self.command("backup", "--check", self.backup)
-        self.lose_server()
-        self.command("restore", self.backup)
-        self.assertEqual(self.definitions(self.target), self.definitions(self.source))
         self.node.start()
         self.buy(self.target, 2)
 

@@ -14,7 +14,7 @@ from support.waits import in_time, within
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 PAST = "2026-01-01T00:00:00Z"
-MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/expiry.md"
+MANUAL = pathlib.Path(__file__).resolve().parents[3] / "docs/reference/expiry.md"
 LATE = 15  # seconds that the regions which did not set the moment may take
 
 

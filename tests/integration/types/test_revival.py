@@ -171,7 +171,10 @@ class TwoRegions(unittest.TestCase):
         self.assertEqual({one["signature"] for one in history}, {"valid"})
         rows = self.postgres.query("SELECT ops FROM global_state.event_store WHERE "
                                    f"aggregate_id = '{name.split('/')[1]}' ORDER BY version", "eu")
-        self.assertEqual([json.loads(row[0]) for row in rows], [one["ops"] for one in history])
+        stored = [json.loads(row[0]) for row in rows]
+        removed = [[op for op in ops if op.get("by", 0) < 0] for ops in stored]  # only SQL shows these amounts
+        self.assertEqual([ops[len(amounts):] for ops, amounts in zip(stored, removed)], [one["ops"] for one in history])
+        self.assertEqual(sum(op["by"] for ops in stored for op in ops if op["op"] == "increment"), state.get("turn", 0))
         for node in self.cluster:
             self.assertEqual(replay(feed_of(node, name)), state, node.region)
 
@@ -262,7 +265,7 @@ class TwoRegions(unittest.TestCase):
         for (node, worker), settings in workers.items():
             succeed(node.call("PUT", "/subscriptions/" + worker, {"from": "now", "types": ["match"], **settings}))
         expire(self.eu, name)
-        self.assertEqual(len(self.take(self.eu, "notices", failed=[ANNOUNCED])), 1)
+        self.assertEqual(len(wait_for("a delivery", lambda: self.take(self.eu, "notices", failed=[ANNOUNCED]))), 1)
         renew(self.us, name)
         self.heal()
         assert_replicated(name, RENEWED, *self.cluster)

@@ -150,6 +150,7 @@ class Moves(unittest.TestCase):
                 between = self.declare({"/gold": PLAIN, "/gems": PLAIN}, closed=True)
                 new = self.declare({"/coins": BOUNDED, "/gems": BOUNDED})
                 self.copy(old, between, export=export)
+                self.copy(old, between, "--dry-run", export=export)
                 self.copy(between, new, "--column", "gold=/coins", export=export)
                 self.heal()
                 self.assertEqual(self.us.state(new + "/0"), {"coins": 1})

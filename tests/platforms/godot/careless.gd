@@ -97,8 +97,10 @@ func test_large_state() -> void:
 		await _put(name, text)
 		await _sees(query, name, text)
 	_expect(drops, [true])
-	for client: GlobalState in [_client, GlobalState.new([_url], _token)]:  # The new client uses HTTP.
-		_expect((await client.get_state("open", _id)).state.get("c") == text, true)
+	var plain: GlobalState = GlobalState.new([_url], _token)
+	plain.web_socket_requests = false
+	for client: GlobalState in [_client, plain]:
+		_expect((await client.get_state("open", _id)).state["c"] == text, true)
 	for argument: String in [text, "张".repeat(11_000)]:
 		_expect((await _client.call_action("echo", {"text": argument})).status, 413)
 	_expect(drops, [true])
@@ -139,6 +141,68 @@ func test_paused_tree() -> void:
 	_expect((await _client.call_action("count")).value, 1)
 
 
+## Returns a query that has seen the value 1, and logs the value that it has whenever it goes online or offline.
+func _watch_online(log_entries: Array) -> GlobalStateQuery:
+	await _put("n", 1)
+	var query: GlobalStateQuery = _client.watch("open", _id)
+	query.online_changed.connect(func(online: bool) -> void: log_entries.append([online, query.states.get(_id)]))
+	await query.online_changed
+	return query
+
+
+func test_query_is_offline_until_it_has_caught_up() -> void:
+	var seen: Array = []
+	await _watch_online(seen)
+	var token: Array[String] = [""]
+	_client.token = func() -> String: return token[0]
+	_client._core.regions[0].socket.set("has_ended", true)
+	await _put("n", 2)
+	token[0] = _token
+	await _until(func() -> bool: return seen.size() >= 3)
+	_expect(seen, [[true, {"n": 1}], [false, {"n": 1}], [true, {"n": 2}]])
+
+
+func _pause() -> bool:
+	var seen: Array = []
+	var query: GlobalStateQuery = await _watch_online(seen)
+	var socket: RefCounted = _client._core.regions[0].socket
+	OS.delay_msec(5100)
+	await _until(func() -> bool: return seen.size() >= 3)
+	_expect(seen, [[true, {"n": 1}], [false, {"n": 1}], [true, {"n": 1}]])
+	await _put("n", 2)
+	await _sees(query, "n", 2)
+	return socket == _client._core.regions[0].socket
+
+
+func test_pause_is_offline_until_the_node_responds() -> void:
+	_expect(await _pause(), true)
+
+
+func test_pause_on_the_web_reconnects() -> void:
+	_expect(await _pause(), false)
+
+
+func test_failing_connection_is_reported() -> void:
+	var server: TCPServer = TCPServer.new()
+	server.listen(0, "127.0.0.1")
+	var query: GlobalStateQuery = GlobalState.new(["http://127.0.0.1:%d" % server.get_local_port()]).watch("open", _id)
+	var results: Array = []
+	query.connection_failed.connect(results.append)
+	query.ended.connect(results.append)
+	var heads: Array = []
+	var peers: Array = []
+	for body: String in ["", "", '{"code":"shard_required"}']:  # The second request asks whether WebSockets are off.
+		await _until(server.is_connection_available)
+		var peer: StreamPeerTCP = server.take_connection()
+		await _until(func() -> bool: return peer.get_available_bytes() > 0)
+		heads.append(peer.get_utf8_string(peer.get_available_bytes()).to_lower())
+		peer.put_data(("HTTP/1.1 400 No\r\nContent-Length: %d\r\n\r\n%s" % [body.length(), body]).to_utf8_buffer())
+		peers.append(peer)
+	await _until(func() -> bool: return results.size() == 2)
+	_expect([results[0].status, results[1].code, query.is_online], [400, "shard_required", false])
+	_expect("content-length: 0" in heads[0], true)
+
+
 func test_freed_scene() -> void:
 	var results: Array = []
 	var scene: Scene = Scene.new()
@@ -154,7 +218,7 @@ func test_freed_scene() -> void:
 	_expect((await _client.call_action("count")).value, 2)
 
 
-func test_dropped_client_finishes_its_calls_and_then_closes() -> void:
+func test_dropped_client_finishes_its_calls_and_queries_and_then_closes() -> void:
 	var results: Array = []
 	var scene: Scene = Scene.new()
 	root.add_child(scene)
@@ -165,6 +229,10 @@ func test_dropped_client_finishes_its_calls_and_then_closes() -> void:
 	work.call()
 	var core: WeakRef = weakref(_client._core)
 	_client = null
+	await _until(func() -> bool: return results.size() == 1)
+	await _put("n", 1)
+	await _sees(query, "n", 1)
+	query.close()
 	query = null
 	await _until(func() -> bool: return results.size() == 2 and core.get_ref() == null)
 	_expect([results[0].value, results[1].outcome], [1, Outcome.CANCELED])

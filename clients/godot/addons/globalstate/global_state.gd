@@ -2,9 +2,9 @@ class_name GlobalState
 extends RefCounted
 ## A player's client of Global State. Use it on the main thread.
 ##
-## The client is not a node, and also works while the scene tree is paused. When its last reference is gone, it finishes
-## its calls and then closes. The options of a call are [code]key[/code] (the idempotency key), [code]owner[/code] (an
-## object whose end cancels the call), and the dictionaries [code]query[/code] and [code]headers[/code].
+## The client is not a node, and also works while the scene tree is paused. Its calls and live queries keep it alive.
+## The options of a call are [code]key[/code] (the idempotency key), [code]owner[/code] (an object whose end cancels the
+## call), and the dictionaries [code]query[/code] and [code]headers[/code].
 
 const Call = preload("internal/call.gd")
 const Core = preload("internal/core.gd")
@@ -77,7 +77,7 @@ func request(method: String, path: String, body: Variant = null, options: Dictio
 ## [code]owner[/code] is freed. The other options are members of the [code]subscribe[/code] message, such as
 ## [code]show[/code] and [code]since[/code].
 func watch(type: String, ids: Variant, options: Dictionary = {}) -> GlobalStateQuery:
-	return GlobalStateQuery.new(_core, type, ids, options)
+	return GlobalStateQuery.new(self, _core, type, ids, options)
 
 ## Cancels all calls and live queries, and closes the connections. The client cannot be used again.
 func close() -> void:

@@ -11,6 +11,8 @@ signal changed(change: Dictionary)
 ## The node cannot deliver the missed changes, so a snapshot follows. A player's query always resumes in this way.
 signal reset
 signal online_changed(online: bool)  ## [member is_online] has changed.
+## An attempt to connect has failed, and the query keeps trying. Without a handler, the third one causes a warning.
+signal connection_failed(result: GlobalStateResult)
 signal ended(result: GlobalStateResult)  ## The query was rejected or closed.
 
 const Codec = preload("internal/codec.gd")
@@ -21,7 +23,7 @@ const SUBSCRIBE_BYTES_MAX: int = 16_000  # The node accepts no larger message fr
 ## The current states by id, if the option [code]content[/code] is [code]state[/code], which is the default.
 var states: Dictionary[String, Dictionary] = {}
 var cursor: String  ## The position of the last message, for the option [code]since[/code].
-## True while the query is subscribed on a connection.
+## True while [member states] is current. It is false from a lost connection or a pause until the query has caught up.
 var is_online: bool:
 	set(online):
 		if is_online != online:
@@ -35,11 +37,12 @@ var _result: GlobalStateResult
 var _items: Array = []  # The pages of an incomplete snapshot.
 var _is_volatile: bool
 var _subscribes_at: int  # It is -1 after the `subscribe` was sent.
+var _current_after: int  # The states are current if the connection is confirmed after this time. -1 awaits a snapshot.
 var _limited_retries: int = 3  # It is negative once the node has accepted the query.
 var _known: Dictionary = {}  # The version and vector clock of each aggregate.
 var _events: Dictionary = {}
 
-func _init(core: Core, type: String, ids: Variant, options: Dictionary) -> void:
+func _init(client: RefCounted, core: Core, type: String, ids: Variant, options: Dictionary) -> void:
 	_core = core
 	var list: Array = ids if typeof(ids) >= TYPE_ARRAY else [ids]
 	var aggregates: Array = list.map(func(id: Variant) -> Dictionary: return {"type": type, "id": id})
@@ -52,7 +55,7 @@ func _init(core: Core, type: String, ids: Variant, options: Dictionary) -> void:
 		mistakes.append("the live query is too large")
 	_subscribe = _subscribe.duplicate(true) if "".join(mistakes) == "" else {}
 	_result = null if _subscribe else GlobalStateResult.invalid("".join(mistakes))
-	_run()
+	_run(client)
 
 ## Ends the query.
 func close() -> void:
@@ -61,8 +64,9 @@ func close() -> void:
 func _is_running() -> bool:
 	return _result == null and not _core.is_over(_life)
 
-func _run() -> void:
-	var _keeps_alive: GlobalStateQuery = self
+func _run(client: RefCounted) -> void:
+	var _keeps_alive: Array = [self, client]
+	var failures: int = 0
 	await _core.frame  # The caller connects its handlers first.
 	var lacking: Array[Core.Region] = []
 	while _is_running():
@@ -85,6 +89,11 @@ func _run() -> void:
 			_result = socket.refusal
 		elif socket.has_ended and socket.suspends and not socket.is_missing:
 			region.suspend()
+		failures = failures + 1 if socket.failure and _is_running() else 0
+		if failures > 0:
+			connection_failed.emit(socket.failure)
+		if failures == 3 and connection_failed.get_connections().is_empty():
+			push_warning("Global State: a live query cannot connect to %s: %s" % [region.stream, socket.failure])
 	if _result and ended.get_connections().is_empty():
 		push_warning("Global State: a live query has ended: %s" % _result)
 	ended.emit(_result if _result else GlobalStateResult.new(Outcome.CANCELED))
@@ -94,6 +103,7 @@ func _follow(socket: Core.Socket) -> void:
 	var id: String = _subscribe.get("id", "")
 	var inbox: Array[Array] = []
 	_subscribes_at = 0
+	_current_after = -1
 	socket.inboxes[id] = inbox
 	while _is_running() and not (socket.has_ended and inbox.is_empty()):
 		if inbox:
@@ -102,17 +112,21 @@ func _follow(socket: Core.Socket) -> void:
 		elif _subscribes_at >= 0 and Time.get_ticks_msec() >= _subscribes_at:
 			_subscribes_at = -1
 			_items = []  # A player's query has at most 100 aggregates, so an interrupted snapshot starts again.
-			socket.send({"subscribe": _subscribe.merged({"since": cursor} if cursor and not _is_volatile else {})})
-			is_online = true
+			var resumes: bool = cursor != "" and not _is_volatile
+			socket.send({"subscribe": _subscribe.merged({"since": cursor} if resumes else {})})
+			_current_after = socket.confirm() if resumes else -1  # The node does not acknowledge a resumption.
 		else:
+			is_online = _current_after >= 0 and socket.is_current(_current_after)
 			await _core.frame
-	if is_online and _result == null:
+	if _subscribes_at < 0 and _result == null:
 		socket.send({"unsubscribe": id})
 	socket.inboxes.erase(id)
 	is_online = false
 
 func _deliver(kind: String, content: Dictionary) -> void:
 	_limited_retries = _limited_retries if kind == "error" else -1
+	_current_after = _current_after if kind == "change" else -1
+	is_online = is_online and kind == "change"
 	if kind == "snapshot":
 		_add_page(content)
 	elif kind == "change":
@@ -134,6 +148,7 @@ func _add_page(page: Dictionary) -> void:
 	var items: Array = _items
 	var earlier: Dictionary = states.duplicate()
 	_items = []
+	_current_after = 0
 	_known.clear()
 	states.clear()
 	cursor = Codec.text(page.get("cursor"))

@@ -19,9 +19,16 @@ var body: Dictionary  ## The response's body, which is a problem document after 
 var key: String  ## The idempotency key of a write.
 var ok: bool:
 	get: return outcome == Outcome.OK
-## The state of the aggregate that was read or written.
-var state: Dictionary:
-	get: return Codec.map(body.get("state"))
+## The state of the aggregate that was read or written, as a dictionary. It is null if [member state_omitted] is true.
+var state: Variant:
+	get:
+		if state_omitted:
+			return null
+		return Codec.map(body.get("state"))
+## The write only appended or scored, and the state exceeds 64 KiB. The header
+## [code]Prefer: return=representation[/code] prevents that.
+var state_omitted: bool:
+	get: return body.has("stateOmitted")
 ## What an action has returned.
 var value: Variant:
 	get: return body.get("result")
@@ -39,6 +46,7 @@ func _init(how: Outcome = Outcome.NOT_SENT, http_status: int = 0, document: Dict
 
 func _to_string() -> String:
 	var cause: String = reason if reason else Codec.text(body.get("detail"))
+	cause = cause if cause or code or status < 400 else "status %d" % status
 	return ("%s %s %s" % [Outcome.find_key(outcome), code, cause]).strip_edges().replace("  ", " ")
 
 ## Returns the rejection of a call that the client cannot send.

@@ -36,10 +36,11 @@ export interface Operations {
     /** Get the stored bytes and their growth, by type and by table: `GET /analytics/storage`. */
     getStorageAnalytics: { arguments: { prefer?: string | undefined }; result: Api.StorageAnalytics };
     /** List audit log entries: `GET /audit`. */
-    listAudit: { arguments: { subject?: string | undefined; target?: string | undefined; kind?: "write" | "admin"
-        | "read" | "refusal" | undefined; since?: string | undefined; until?: string | undefined; actor?: string
-        | undefined; from?: string | undefined; to?: string | undefined; limit?: number | undefined; cursor?: string
-        | undefined; prefer?: string | undefined }; result: Api.AuditPage };
+    listAudit: { arguments: { subject?: string | undefined; target?: string | undefined; aggregate?: string | undefined;
+        hasReason?: boolean | undefined; kind?: "write" | "admin" | "read" | "refusal" | undefined; since?: string
+        | undefined; until?: string | undefined; actor?: string | undefined; from?: string | undefined; to?: string
+        | undefined; limit?: number | undefined; cursor?: string | undefined; prefer?: string | undefined };
+        result: Api.AuditPage };
     /** List active bans: `GET /bans`. */
     listBans: { arguments: { limit?: number | undefined; cursor?: Api.Name | undefined; prefer?: string | undefined };
         result: Api.BanList };
@@ -78,8 +79,9 @@ export interface Operations {
         result: Api.WrittenEvents | Api.EventBatch };
     /** List an aggregate's events: `GET /events/{type}/{id}`. */
     getHistory: { arguments: { type: Api.Name; id: Api.Name; from?: string | undefined; to?: string | undefined;
-        actor?: string | undefined; eventType?: string | undefined; order?: "asc" | "desc" | undefined; limit?: number
-        | undefined; cursor?: string | undefined; prefer?: string | undefined }; result: Api.History };
+        actor?: string | undefined; eventType?: string | undefined; ops?: "true" | "false" | undefined; order?: "asc"
+        | "desc" | undefined; limit?: number | undefined; cursor?: string | undefined; prefer?: string | undefined };
+        result: Api.History };
     /** List forks: `GET /forks`. */
     listForks: { arguments: { offset?: number | undefined; allRegions?: boolean | undefined; idempotencyKey?: string
         | null | undefined; actor?: string | undefined; aggregateType?: string | undefined; aggregateId?: string
@@ -89,10 +91,10 @@ export interface Operations {
         actor?: string | undefined; aggregateType?: string | undefined; aggregateId?: string | undefined;
         cursor?: number | undefined; prefer?: string | undefined }; result: Api.LostWriteOutcomes };
     /** Repeat lost writes: `POST /forks/refused/repeat`. */
-    repeatLostWrites: { arguments: { dryRun?: "true" | "false" | undefined; confirm?: "true" | "false" | undefined;
-        eventId?: string | undefined; actor?: string | undefined; aggregateType?: string | undefined;
-        aggregateId?: string | undefined; cursor?: number | undefined; prefer?: string | undefined };
-        result: Api.LostWriteOutcomes };
+    repeatLostWrites: { arguments: { ifMatch?: string | undefined; dryRun?: "true" | "false" | undefined;
+        confirm?: "true" | "false" | undefined; eventId?: string | undefined; actor?: string | undefined;
+        aggregateType?: string | undefined; aggregateId?: string | undefined; cursor?: number | undefined;
+        prefer?: string | undefined }; result: Api.LostWriteOutcomes };
     /** Get a fork: `GET /forks/{forkOrigin}`. */
     getFork: { arguments: { forkOrigin: string; prefer?: string | undefined }; result: Api.Fork };
     /** Resolve a fork: `POST /forks/{forkOrigin}/decide`. */
@@ -113,7 +115,7 @@ export interface Operations {
         eventType?: string | undefined; type?: string | undefined; from?: string | undefined; to?: string | undefined;
         order?: "asc" | "desc" | undefined; limit?: number | undefined; cursor?: string | undefined; prefer?: string
         | undefined }; result: Api.FoundEvents };
-    /** Get the token's subject and player ID: `GET /me`. */
+    /** Get the token's subject, and its player ID or permissions: `GET /me`. */
     getMe: { arguments: { prefer?: string | undefined }; result: Api.Me };
     /** Get Prometheus metrics: `GET /metrics`. */
     getMetrics: { arguments: { prefer?: string | undefined }; result: string };
@@ -134,8 +136,8 @@ export interface Operations {
     /** Preview a player's erasure, or get its progress: `GET /players/{player}/erase`. */
     getPlayerErasure: { arguments: { player: string; prefer?: string | undefined }; result: Api.PlayerErasure };
     /** Erase a player in all regions: `POST /players/{player}/erase`. */
-    erasePlayer: { arguments: { player: string; wait?: number | undefined; prefer?: string | undefined;
-        body: Api.EraseRequest }; result: Api.PlayerErasure };
+    erasePlayer: { arguments: { player: string; ifMatch?: string | undefined; wait?: number | undefined; prefer?: string
+        | undefined; body: Api.EraseRequest }; result: Api.PlayerErasure };
     /** Export a player's data: `GET /players/{player}/export`. */
     exportPlayer: { arguments: { player: string; cursor?: string | undefined; prefer?: string | undefined };
         result: Api.PlayerExport };
@@ -159,7 +161,8 @@ export interface Operations {
     /** List deployments of revisions: `GET /revisions`. */
     listRevisions: { arguments: { prefer?: string | undefined }; result: Api.Revisions };
     /** Switch to an uploaded revision: `POST /revisions`. */
-    deployRevision: { arguments: { prefer?: string | undefined; body: Api.RevisionDeployment }; result: undefined };
+    deployRevision: { arguments: { ifMatch?: string | undefined; prefer?: string | undefined;
+        body: Api.RevisionDeployment }; result: undefined };
     /** Upload a part of a revision: `POST /revisions/parts`. */
     storeRevisionPart: { arguments: { prefer?: string | undefined; body: Api.RevisionPart }; result: {
         part: Api.RevisionPartName } };
@@ -168,9 +171,10 @@ export interface Operations {
         };
     /** Cancel events on all their aggregates: `POST /rollback`. */
     rollBackEvents: { arguments: { dryRun?: "true" | "false" | undefined; consequences?: "true" | "false" | undefined;
-        differences?: "all" | undefined; idempotencyKey?: string | null | undefined; wait?: number | undefined;
-        storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; idempotencyRegion?: string | undefined;
-        prefer?: string | undefined; body: Api.EventsRollback }; result: Api.EventsRollbackResult };
+        differences?: "all" | undefined; ifMatch?: string | undefined; idempotencyKey?: string | null | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined;
+        idempotencyRegion?: string | undefined; prefer?: string | undefined; body: Api.EventsRollback };
+        result: Api.EventsRollbackResult };
     /** Find the consequences of canceling many events: `POST /rollback/consequences`. */
     findRollbackConsequences: { arguments: { prefer?: string | undefined; body: Api.ConsequencesRequest };
         result: Api.Consequences };
@@ -192,15 +196,16 @@ export interface Operations {
         dryRun?: "true" | "false" | undefined; force?: "true" | "false" | undefined; prefer?: string | undefined;
         body: Api.Schema }; result: Api.SchemaSet };
     /** List aggregate types: `GET /state`. */
-    listTypes: { arguments: { prefer?: string | undefined }; result: Api.TypeList };
+    listTypes: { arguments: { moment?: "now" | undefined; prefer?: string | undefined }; result: Api.TypeList };
     /** Read several aggregates consistently: `POST /state/read`. */
     readStates: { arguments: { fields?: string | string[] | undefined; outline?: number | undefined; prefer?: string
         | undefined; body: Api.StateRead }; result: Api.StateCut };
     /** List or query aggregates: `GET /state/{type}`. */
     listStates: { arguments: { type: Api.Name; where?: string | string[] | undefined; order?: string | undefined;
-        prefix?: Api.Name | undefined; count?: "true" | "false" | undefined; usedNames?: "true" | "false" | undefined;
-        limit?: number | undefined; cursor?: string | undefined; fields?: string | string[] | undefined;
-        outline?: number | undefined; prefer?: string | undefined }; result: Api.StateList | { count: number } };
+        prefix?: Api.Name | undefined; count?: "true" | "false" | undefined; ids?: "true" | "false" | undefined;
+        usedNames?: "true" | "false" | undefined; moment?: string | undefined; limit?: number | undefined;
+        cursor?: string | undefined; fields?: string | string[] | undefined; outline?: number | undefined;
+        prefer?: string | undefined }; result: Api.StateList | { count: number } };
     /** Create an aggregate under a new ID: `POST /state/{type}`. */
     createState: { arguments: { type: Api.Name; prefix?: string | undefined; idempotencyKey?: string | null | undefined;
         replayOnly?: "true" | "false" | undefined; wait?: number | undefined; storedIn?: number | undefined;
@@ -258,23 +263,24 @@ export interface Operations {
         | undefined; wait?: number | undefined; prefer?: string | undefined; body: { region: Api.Region } };
         result: Api.Home };
     /** Roll back an aggregate: `POST /state/{type}/{id}/rollback`. */
-    rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined;
-        idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined; wait?: number
-        | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined; idempotencyRegion?: string
-        | undefined; prefer?: string | undefined; body: Api.Rollback }; result: Api.RollbackShown | Api.PastEvent
-        | undefined };
+    rollBackState: { arguments: { type: Api.Name; id: Api.Name; dryRun?: "true" | "false" | undefined; ifMatch?: string
+        | undefined; idempotencyKey?: string | null | undefined; replayOnly?: "true" | "false" | undefined;
+        wait?: number | undefined; storedIn?: number | undefined; home?: "borrow" | "claim" | undefined;
+        idempotencyRegion?: string | undefined; prefer?: string | undefined; body: Api.Rollback };
+        result: Api.RollbackShown | Api.PastEvent | undefined };
     /** Get an aggregate's cleanup status: `GET /state/{type}/{id}/stability`. */
     getStateStability: { arguments: { type: Api.Name; id: Api.Name; prefer?: string | undefined }; result: Api.Stability
         };
     /** Create a WebSocket ticket: `POST /stream/ticket`. */
     postStreamTicket: { arguments: { prefer?: string | undefined }; result: Api.StreamTicket };
     /** Lift a ban: `DELETE /subjects/{subject}/ban`. */
-    unbanSubject: { arguments: { subject: string; prefer?: string | undefined; body?: Api.UnbanRequest };
-        result: undefined };
+    unbanSubject: { arguments: { subject: string; ifMatch?: string | undefined; prefer?: string | undefined;
+        body?: Api.UnbanRequest }; result: undefined };
     /** Get a subject's ban: `GET /subjects/{subject}/ban`. */
     getBan: { arguments: { subject: string; prefer?: string | undefined }; result: Api.Ban };
     /** Ban a subject: `POST /subjects/{subject}/ban`. */
-    banSubject: { arguments: { subject: string; prefer?: string | undefined; body: Api.BanRequest }; result: Api.Ban };
+    banSubject: { arguments: { subject: string; ifMatch?: string | undefined; ifNoneMatch?: string | undefined;
+        prefer?: string | undefined; body: Api.BanRequest }; result: Api.Ban };
     /** Get the progress of a subject's erasure: `GET /subjects/{subject}/erase`. */
     getSubjectErasure: { arguments: { subject: string; prefer?: string | undefined }; result: Api.SubjectErasureProgress
         };
@@ -321,8 +327,8 @@ export interface Operations {
     listTimers: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; player?: string | undefined;
         limit?: number | undefined; cursor?: string | undefined; prefer?: string | undefined }; result: Api.TimerList };
     /** Remove a timer: `DELETE /timers/{type}/{id}/{key}`. */
-    deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; wait?: number | undefined; home?: "borrow"
-        | "claim" | undefined; prefer?: string | undefined }; result: undefined };
+    deleteTimer: { arguments: { type: Api.Name; id: Api.Name; key: Api.Name; at?: Int | undefined; wait?: number
+        | undefined; home?: "borrow" | "claim" | undefined; prefer?: string | undefined }; result: undefined };
     /** List cross-region violations: `GET /violations`. */
     listViolations: { arguments: { type?: Api.Name | undefined; id?: Api.Name | undefined; region?: Api.Region
         | undefined; actor?: string | undefined; since?: string | undefined; limit?: number | undefined;
@@ -344,8 +350,8 @@ export const ROUTES = {
     getRequestAnalytics: ["GET", "/analytics/requests", [], ["Prefer"], false],
     getStateAnalytics: ["GET", "/analytics/state", ["type", "window", "scope"], ["Prefer"], false],
     getStorageAnalytics: ["GET", "/analytics/storage", [], ["Prefer"], false],
-    listAudit: ["GET", "/audit", ["subject", "target", "kind", "since", "until", "actor", "from", "to", "limit",
-        "cursor"], ["Prefer"], false],
+    listAudit: ["GET", "/audit", ["subject", "target", "aggregate", "hasReason", "kind", "since", "until", "actor",
+        "from", "to", "limit", "cursor"], ["Prefer"], false],
     listBans: ["GET", "/bans", ["limit", "cursor"], ["Prefer"], false],
     getCluster: ["GET", "/cluster", [], ["Prefer"], false],
     confirmDisk: ["POST", "/cluster/confirm-disk", [], ["Prefer"], false],
@@ -361,14 +367,14 @@ export const ROUTES = {
     getFeed: ["GET", "/events", ["since", "type", "id", "wait", "actor", "limit"], ["Prefer"], false],
     postEvents: ["POST", "/events", ["replayOnly"], ["Idempotency-Key", "Wait", "Stored-In", "Home",
         "Idempotency-Region", "Prefer"], true],
-    getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "order", "limit", "cursor"],
+    getHistory: ["GET", "/events/{type}/{id}", ["from", "to", "actor", "eventType", "ops", "order", "limit", "cursor"],
         ["Prefer"], false],
     listForks: ["GET", "/forks", ["offset", "allRegions", "idempotencyKey", "actor", "aggregateType", "aggregateId"],
         ["Prefer"], false],
     dismissMatchingLostWrites: ["POST", "/forks/refused/dismiss", ["dryRun", "eventId", "actor", "aggregateType",
         "aggregateId", "cursor"], ["Prefer"], false],
     repeatLostWrites: ["POST", "/forks/refused/repeat", ["dryRun", "confirm", "eventId", "actor", "aggregateType",
-        "aggregateId", "cursor"], ["Prefer"], false],
+        "aggregateId", "cursor"], ["If-Match", "Prefer"], false],
     getFork: ["GET", "/forks/{forkOrigin}", [], ["Prefer"], false],
     decideFork: ["POST", "/forks/{forkOrigin}/decide", [], ["Prefer"], true],
     dismissLostWrites: ["DELETE", "/forks/{forkOrigin}/refused", ["through"], ["Prefer"], false],
@@ -385,7 +391,7 @@ export const ROUTES = {
     retirePeer: ["POST", "/peers/{region}/retire", ["stopped"], ["Prefer"], true],
     suspendPeer: ["POST", "/peers/{region}/suspend", ["stopped", "force"], ["Prefer"], false],
     getPlayerErasure: ["GET", "/players/{player}/erase", [], ["Prefer"], false],
-    erasePlayer: ["POST", "/players/{player}/erase", [], ["Wait", "Prefer"], true],
+    erasePlayer: ["POST", "/players/{player}/erase", [], ["If-Match", "Wait", "Prefer"], true],
     exportPlayer: ["GET", "/players/{player}/export", ["cursor"], ["Prefer"], false],
     getPublic: ["GET", "/public/{type}/{id}", ["fields"], ["If-None-Match", "Prefer"], false],
     getPublicEntries: ["GET", "/public/{type}/{id}/entries", ["path", "from", "limit", "top", "around", "n", "members",
@@ -394,11 +400,11 @@ export const ROUTES = {
     getQuarantined: ["GET", "/quarantine/{heldId}", [], ["Prefer"], false],
     releaseQuarantined: ["POST", "/quarantine/{heldId}/release", [], ["Prefer"], true],
     listRevisions: ["GET", "/revisions", [], ["Prefer"], false],
-    deployRevision: ["POST", "/revisions", [], ["Prefer"], true],
+    deployRevision: ["POST", "/revisions", [], ["If-Match", "Prefer"], true],
     storeRevisionPart: ["POST", "/revisions/parts", [], ["Prefer"], true],
     getRevisionPart: ["GET", "/revisions/parts/{part}", [], ["Prefer"], false],
-    rollBackEvents: ["POST", "/rollback", ["dryRun", "consequences", "differences"], ["Idempotency-Key", "Wait",
-        "Stored-In", "Home", "Idempotency-Region", "Prefer"], true],
+    rollBackEvents: ["POST", "/rollback", ["dryRun", "consequences", "differences"], ["If-Match", "Idempotency-Key",
+        "Wait", "Stored-In", "Home", "Idempotency-Region", "Prefer"], true],
     findRollbackConsequences: ["POST", "/rollback/consequences", [], ["Prefer"], true],
     checkRules: ["POST", "/rules/check", [], ["Prefer"], true],
     deleteCheck: ["DELETE", "/rules/checks/{checkId}", [], ["Prefer"], false],
@@ -407,10 +413,10 @@ export const ROUTES = {
     deleteSchema: ["DELETE", "/schema/{type}", ["force"], ["If-Match", "Prefer"], false],
     getSchema: ["GET", "/schema/{type}", [], ["Prefer"], false],
     putSchema: ["PUT", "/schema/{type}", ["dryRun", "force"], ["If-Match", "If-None-Match", "Prefer"], true],
-    listTypes: ["GET", "/state", [], ["Prefer"], false],
+    listTypes: ["GET", "/state", ["moment"], ["Prefer"], false],
     readStates: ["POST", "/state/read", ["fields", "outline"], ["Prefer"], true],
-    listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "usedNames", "limit", "cursor", "fields",
-        "outline"], ["Prefer"], false],
+    listStates: ["GET", "/state/{type}", ["where", "order", "prefix", "count", "ids", "usedNames", "moment", "limit",
+        "cursor", "fields", "outline"], ["Prefer"], false],
     createState: ["POST", "/state/{type}", ["prefix", "replayOnly", "fields"], ["Idempotency-Key", "Wait", "Stored-In",
         "Home", "Prefer", "Idempotency-Region"], true],
     deleteState: ["DELETE", "/state/{type}/{id}", ["replayOnly"], ["Base-Version", "If-Match", "If-None-Match",
@@ -431,13 +437,13 @@ export const ROUTES = {
     exportState: ["GET", "/state/{type}/{id}/export", ["limit", "cursor"], ["Prefer"], false],
     getStateHome: ["GET", "/state/{type}/{id}/home", ["pools"], ["Prefer"], false],
     moveStateHome: ["POST", "/state/{type}/{id}/home", [], ["If-Match", "If-None-Match", "Wait", "Prefer"], true],
-    rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun", "replayOnly"], ["Idempotency-Key", "Wait",
-        "Stored-In", "Home", "Idempotency-Region", "Prefer"], true],
+    rollBackState: ["POST", "/state/{type}/{id}/rollback", ["dryRun", "replayOnly"], ["If-Match", "Idempotency-Key",
+        "Wait", "Stored-In", "Home", "Idempotency-Region", "Prefer"], true],
     getStateStability: ["GET", "/state/{type}/{id}/stability", [], ["Prefer"], false],
     postStreamTicket: ["POST", "/stream/ticket", [], ["Prefer"], false],
-    unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], ["Prefer"], true],
+    unbanSubject: ["DELETE", "/subjects/{subject}/ban", [], ["If-Match", "Prefer"], true],
     getBan: ["GET", "/subjects/{subject}/ban", [], ["Prefer"], false],
-    banSubject: ["POST", "/subjects/{subject}/ban", [], ["Prefer"], true],
+    banSubject: ["POST", "/subjects/{subject}/ban", [], ["If-Match", "If-None-Match", "Prefer"], true],
     getSubjectErasure: ["GET", "/subjects/{subject}/erase", [], ["Prefer"], false],
     eraseSubject: ["POST", "/subjects/{subject}/erase", [], ["Prefer"], true],
     exportSubject: ["GET", "/subjects/{subject}/export", ["limit", "cursor"], ["Prefer"], false],
@@ -455,7 +461,7 @@ export const ROUTES = {
     deleteSync: ["DELETE", "/sync/{syncId}", [], ["Prefer"], false],
     getSync: ["GET", "/sync/{syncId}", ["watch"], ["Prefer"], false],
     listTimers: ["GET", "/timers", ["type", "id", "player", "limit", "cursor"], ["Prefer"], false],
-    deleteTimer: ["DELETE", "/timers/{type}/{id}/{key}", [], ["Wait", "Home", "Prefer"], false],
+    deleteTimer: ["DELETE", "/timers/{type}/{id}/{key}", ["at"], ["Wait", "Home", "Prefer"], false],
     listViolations: ["GET", "/violations", ["type", "id", "region", "actor", "since", "limit", "cursor"], ["Prefer"],
         false],
 } as const;

@@ -151,6 +151,8 @@ export type Held = { id: string; reason: "clock" | "claims" | "form" | "rights" 
     detail: string; releasable: boolean; region: Region; origin: string; firstSeq?: Count; lastSeq?: Count;
     appliedSeq?: Count; bytes: Count; heldAt?: Time; dueAt?: Time; branches?: Array<{ firstSeq: Count; lastSeq: Count;
     hash: string }>; record?: string };
+export type Hidden = { usedNames: UsedNames; types: Array<{ type: string; bound?: Int; paths: string[] }>;
+    timers: Count; seasons: Count; hyperloglogs: Count };
 export type History = { events: PastEvent[]; gone: Count; next: string | null };
 export type Home = { aggregateType: Name; aggregateId: Name; region: string | null; since: string | null;
     agreed: boolean; missing: Region[] };
@@ -170,12 +172,12 @@ export type LoadAnalytics = { intervals: Array<{ end: Time; ms: Count; requests:
 export type LostWriteOutcomes = { items: Array<{ eventId: string; eventType?: string; actor?: string;
     aggregateType?: string; aggregateId?: string; outcome: "repeated" | "retried" | "dismissed" | "unconfirmed"
     | "rejected" | "postponed" | "dependent"; detail?: string }>; next?: Count; warning?: string };
-export type Me = { subject: string; playerId?: string };
+export type Me = { subject: string; playerId?: string; scopes?: string[]; aggregates?: string[] };
 export type Name = string;
 export type NewChange = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; ops?: Ops;
     expectedVersion?: Count };
 export type NewEvent = { aggregateType: Name; aggregateId?: Name; prefix?: NewIdPrefix; eventType: Name; ops?: Ops;
-    once?: ChangeName; usedNames?: UsedNames; data?: Free; metadata?: Free; expectedVersion?: Count };
+    once?: ChangeName; usedNames?: UsedNames; home?: Region; data?: Free; metadata?: Free; expectedVersion?: Count };
 export type NewEventBatch = { atomic?: boolean; events: BatchedEvent[] };
 export type NewEventOverSeveral = { eventType: Name; changes: NewChange[]; once?: ChangeName; data?: Free;
     metadata?: Free };
@@ -185,6 +187,9 @@ export type NewRulesCheck = { type: Name; schema: Schema; since?: string | null;
     };
 export type NewSync = { mode?: "delta" | "verify" | "full"; regions?: string[]; aggregateTypes?: Name[];
     dryRun?: boolean; rateBytesPerSecond?: Int };
+export type OmittedState = { aggregateType: Name; aggregateId: Name; version: Count; vectorClock: VectorClock;
+    stateOmitted: boolean; alreadyApplied?: AlreadyApplied; updatedAt: Time; expiresAt?: Time; region: Region; home?: {
+    region: Region } };
 export type Ops = Op[];
 export type ParkedEvents = { events: FeedEvent[]; parked: Array<{ eventId: string; attempts: number; parkedAt: Time }>
     };
@@ -202,7 +207,7 @@ export type PastState = { aggregateType: Name; aggregateId: Name; version: Count
     final: boolean }; exists: boolean; final: boolean; currentVersion: Count };
 export type Patch = { ops: Ops; once?: ChangeName; eventType?: Name; data?: Free; metadata?: Free;
     expectedVersion?: Count };
-export type PatchedState = State | AbsentState;
+export type PatchedState = State | OmittedState | AbsentState;
 export type Peer = { region: Region; address: string; state: "alive" | "suspect" | "dead" | "left"; retired: boolean;
     suspended: boolean; reach: "direct" | "oneWay" | "indirect" | "none"; via: string | null; silentMs: number | null;
     addresses: string[]; version: string | null; notice: string | null; enforcesSchemas?: boolean; location: string
@@ -312,7 +317,8 @@ export type StateExport = { aggregateType: Name; aggregateId: Name; region: Regi
     [key: string]: unknown } | null; timers?: Timer[]; events: PastEvent[]; conflicts: LedgerEntry[];
     violations: EventViolation[]; audit: AuditEntry[]; next: string | null };
 export type StateKey = { type?: Name; id?: Name; aggregateType?: Name; aggregateId?: Name };
-export type StateList = { items: State[]; next: string | null; usedNames?: UsedNames[] };
+export type StateList = { items: State[]; next: string | null; ids?: Name[]; usedNames?: UsedNames[]; hidden?: Hidden[];
+    erased?: Count };
 export type StateOmitted = boolean;
 export type StateRead = { aggregates: StateKey[] };
 export type StateShown = State | PastState;
@@ -332,7 +338,7 @@ export type SubjectExport = { subject: string; events: FeedEvent[]; timers?: Tim
 export type Subscription = { name: Name; types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions;
     from: string; retries: number; ackSeconds: number; storedIn: number; lag: { events: Count; seconds: Count;
     more?: boolean; awaitsRegions?: boolean }; leased: Count; parked: Count; gone: Count; gap?: Count };
-export type SubscriptionList = { items: Subscription[] };
+export type SubscriptionList = { items: Subscription[]; otherRegions?: Array<{ name: string; region: Region }> };
 export type SubscriptionRegions = "own" | string[];
 export type SubscriptionSettings = { types?: Name[]; eventTypes?: Name[]; regions?: SubscriptionRegions; from?: string;
     retries?: number; ackSeconds?: number; storedIn?: number };
@@ -365,8 +371,8 @@ export type Timer = { aggregateType: Name; aggregateId: Name; key: Name; action:
     detail: string } | null };
 export type TimerChanges = Array<{ key: Name; change: "set" | "removed"; action?: Name; dueAt?: Time }>;
 export type TimerList = { items: Timer[]; total: number; next: string | null };
-export type TypeList = { truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count; volatile: boolean
-    }> };
+export type TypeList = { moment?: string; truncated?: boolean; types: Array<{ aggregateType: Name; aggregates: Count;
+    volatile: boolean }> };
 export type UnbanRequest = { reason?: BanReason };
 export type UncertainPlace = { aggregateType: Name; aggregateId: Name; path: Pointer; timer?: string; reason: string;
     eventType?: Name };

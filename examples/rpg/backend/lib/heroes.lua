@@ -45,7 +45,7 @@ function heroes.lock(ctx)
   local state, id = heroes.get(ctx, ctx.player)
   local hero = {id = id, stacks = {}}
   for field, value in pairs(state) do hero[field] = value end
-  heroes.set(ctx, hero, "activeAt", ctx.now)
+  heroes.set(ctx, hero, "active", true) -- The value never changes, so undoing one call leaves the others certain.
   return hero
 end
 

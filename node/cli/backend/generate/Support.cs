@@ -124,7 +124,7 @@ public sealed class Aggregates<TValue, TRoot> where TValue : JsonView where TRoo
         if (state.Type != null && state.Type != Type)
             throw new ArgumentException($"The state has the type {state.Type}, not {Type}.", nameof(state));
         bool deleted = state is Change change && change.Deleted;
-        return new State<TValue>(state, Fields.codec.Read(deleted ? Json.Null : state.Value));
+        return new State<TValue>(state, Fields.codec.Read(deleted || state.StateOmitted ? Json.Null : state.Value));
     }
 
     private async Task<State<TValue>> FromAsync(Task<State> call) => From(await call.ConfigureAwait(false));
@@ -142,14 +142,25 @@ public sealed class Aggregates<TValue, TRoot> where TValue : JsonView where TRoo
 /// <summary>The state of one aggregate.</summary>
 public sealed class State<T>
 {
+    private readonly T value;
+
     internal State(State untyped, T value)
     {
         Untyped = untyped;
-        Value = value;
+        this.value = value;
     }
 
-    /// <summary>Null if the aggregate was deleted, or if the response has no state.</summary>
-    public T Value { get; }
+    /// <summary>Null if the aggregate was deleted, or if the response has no state. Throws if StateOmitted.</summary>
+    public T Value
+    {
+        get
+        {
+            _ = StateOmitted ? Untyped.Value : null; // throws the library's exception
+            return value;
+        }
+    }
+
+    public bool StateOmitted => Untyped.StateOmitted;
     public string Id => Untyped.Id;
     public long Version => Untyped.Version;
     public string ETag => Untyped.ETag;

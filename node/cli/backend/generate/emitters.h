@@ -1,4 +1,4 @@
-/* Each emitter appends one source file to `out`, and reports a lack of memory in `out->failed`. */
+/* Each emitter appends one source file to `out`. */
 #ifndef GS_NODE_CLI_BACKEND_GENERATE_EMITTERS_H
 #define GS_NODE_CLI_BACKEND_GENERATE_EMITTERS_H
 

@@ -61,7 +61,7 @@ static int read_model(const char *directory, struct gs_schema_folder *folder, st
         (void)gs_cli_fail("schema", "warning: %s", folder->warnings.texts[i]);
     }
     if (gs_gen_model_build(folder, ret_model, &failed, &problem) != 0) {
-        return failed == NULL ? gs_cli_fail("schema", "out of memory") : report_invalid(directory, failed, &problem);
+        return report_invalid(directory, failed, &problem);
     }
     return 0;
 }
@@ -106,9 +106,7 @@ int gs_schema_generate(const char *directory, const struct gs_generate_options *
         } else {
             (language == LUA ? gs_gen_emit_lua : gs_gen_emit_typescript)(&model, &text);
         }
-        status = text.failed != 0
-                     ? gs_cli_fail("schema", "out of memory")
-                     : store(options, languages[language].file, &model, gs_slice_make(text.bytes, text.length));
+        status = store(options, languages[language].file, &model, gs_slice_make(text.bytes, text.length));
     }
     gs_buffer_close(&text);
     gs_schema_folder_close(&folder);

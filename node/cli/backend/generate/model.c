@@ -87,7 +87,7 @@ bool gs_gen_has_required(const struct gs_gen_field *map) {
 static struct gs_gen_field *new_fields(uint32_t count, struct gs_arena *arena) {
     const size_t size = (count > 0 ? count : 1) * sizeof(struct gs_gen_field);
     struct gs_gen_field *fields = gs_arena_alloc(arena, size);
-    return fields == NULL ? NULL : memset(fields, 0, size);
+    return memset(fields, 0, size);
 }
 
 static int compare_fields(const void *a, const void *b) {
@@ -95,18 +95,14 @@ static int compare_fields(const void *a, const void *b) {
 }
 
 /* Sorts the fields of one scope, and completes their names. */
-static int name_fields(struct gs_gen_field *fields, uint32_t count, struct gs_arena *arena) {
+static void name_fields(struct gs_gen_field *fields, uint32_t count, struct gs_arena *arena) {
     struct gs_gen_name **names = (struct gs_gen_name **)calloc((size_t)count + 1, sizeof(struct gs_gen_name *));
-    if (names == NULL) {
-        return GS_ENOMEM;
-    }
     qsort(fields, count, sizeof *fields, compare_fields);
     for (uint32_t i = 0; i < count; i++) {
         names[i] = &fields[i].name;
     }
-    const int error = gs_gen_names_assign(names, count, arena);
+    gs_gen_names_assign(names, count, arena);
     free((void *)names);
-    return error;
 }
 
 static bool is_small(struct gs_slice limit) {
@@ -137,12 +133,9 @@ static void describe_value(const struct gs_schema_field *rule, struct gs_gen_fie
 }
 
 /* The empty string stands for an absent field. */
-static int add_choice(struct gs_slice text, struct gs_gen_field *field, uint32_t *capacity, struct gs_arena *arena) {
+static void add_choice(struct gs_slice text, struct gs_gen_field *field, uint32_t *capacity, struct gs_arena *arena) {
     const char *literal = gs_gen_literal(text, arena);
-    if (literal == NULL ||
-        gs_arena_grow(arena, (void *)&field->choices, field->choice_count, capacity, 8, sizeof(const char *)) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(arena, (void *)&field->choices, field->choice_count, capacity, 8, sizeof(const char *));
     bool is_new = text.length > 0;
     for (uint32_t i = 0; i < field->choice_count && is_new; i++) {
         is_new = strcmp(field->choices[i], literal) != 0;
@@ -150,29 +143,26 @@ static int add_choice(struct gs_slice text, struct gs_gen_field *field, uint32_t
     if (is_new) {
         field->choices[field->choice_count++] = literal;
     }
-    return 0;
 }
 
-static int read_choices(struct gs_slice transitions, struct gs_gen_field *field, struct gs_arena *arena) {
+static void read_choices(struct gs_slice transitions, struct gs_gen_field *field, struct gs_arena *arena) {
     struct gs_reader reader;
     uint32_t capacity = 0;
-    int error = 0;
     gs_reader_init(&reader, transitions.bytes, transitions.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && error == 0; left--) {
-        error = add_choice(gs_read_str(&reader, SIZE_MAX), field, &capacity, arena);
-        for (uint32_t targets = gs_read_array(&reader, UINT32_MAX); targets > 0 && error == 0; targets--) {
-            error = add_choice(gs_read_str(&reader, SIZE_MAX), field, &capacity, arena);
+    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
+        add_choice(gs_read_str(&reader, SIZE_MAX), field, &capacity, arena);
+        for (uint32_t targets = gs_read_array(&reader, UINT32_MAX); targets > 0; targets--) {
+            add_choice(gs_read_str(&reader, SIZE_MAX), field, &capacity, arena);
         }
     }
-    return error;
 }
 
 static bool is_wildcard(struct gs_slice name) {
     return gs_slice_is(name, "*");
 }
 
-static int describe_field(const struct gs_schema_field *rule, const struct gs_path *path, struct gs_gen_field *field,
-                          struct gs_arena *arena) {
+static void describe_field(const struct gs_schema_field *rule, const struct gs_path *path, struct gs_gen_field *field,
+                           struct gs_arena *arena) {
     describe_value(rule, field);
     field->type_name = gs_type_name((int)rule->type);
     field->is_required = rule->required;
@@ -183,14 +173,13 @@ static int describe_field(const struct gs_schema_field *rule, const struct gs_pa
     if (rule->index) {
         struct gs_buffer text = {0};
         gs_path_write(path, &text);
-        field->index = text.failed != 0 ? NULL : gs_gen_literal(gs_slice_make(text.bytes, text.length), arena);
+        field->index = gs_gen_literal(gs_slice_make(text.bytes, text.length), arena);
         gs_buffer_close(&text);
     }
     field->former = rule->was.bytes != NULL ? gs_gen_literal(rule->was, arena) : NULL;
-    if ((rule->index && field->index == NULL) || (rule->was.bytes != NULL && field->former == NULL)) {
-        return GS_ENOMEM;
+    if (rule->transitions.length > 0) {
+        read_choices(rule->transitions, field, arena);
     }
-    return rule->transitions.length > 0 ? read_choices(rule->transitions, field, arena) : 0;
 }
 
 /* A rule's path has the stored name of a renamed field, but generated code uses the current one. */
@@ -208,17 +197,14 @@ static bool is_inside(const struct builder *builder, const struct gs_schema_fiel
     return matches;
 }
 
-static int add_member(struct gs_gen_field *map, struct gs_slice name, uint32_t *capacity, struct gs_arena *arena) {
+static void add_member(struct gs_gen_field *map, struct gs_slice name, uint32_t *capacity, struct gs_arena *arena) {
     for (uint32_t i = 0; i < map->member_count; i++) {
         if (gs_slice_compare(map->members[i].name.text, name) == 0) {
-            return 0;
+            return;
         }
     }
-    if (gs_arena_grow(arena, (void *)&map->members, map->member_count, capacity, 2, sizeof *map->members) != 0) {
-        return GS_ENOMEM;
-    }
+    gs_arena_grow(arena, (void *)&map->members, map->member_count, capacity, 2, sizeof *map->members);
     map->members[map->member_count++] = (struct gs_gen_field){.name.text = name};
-    return 0;
 }
 
 static int build_field(struct builder *builder, const struct gs_gen_field *parent, uint32_t depth,
@@ -229,16 +215,18 @@ static int build_map(struct builder *builder, uint32_t depth, struct gs_gen_fiel
     bool has_wildcard = false;
     int error = 0;
     map->kind = GS_GEN_MAP;
-    for (uint32_t i = 0; i < builder->schema->count && error == 0; i++) {
+    for (uint32_t i = 0; i < builder->schema->count; i++) {
         const struct gs_schema_field *rule = &builder->schema->fields[i];
         if (is_inside(builder, rule, depth)) {
             const struct gs_slice name = name_at(rule, depth);
             has_wildcard = has_wildcard || is_wildcard(name);
-            error = is_wildcard(name) ? 0 : add_member(map, name, &capacity, builder->arena);
+            if (!is_wildcard(name)) {
+                add_member(map, name, &capacity, builder->arena);
+            }
         }
     }
-    if (error == 0 && map->member_count > 0) {
-        error = name_fields(map->members, map->member_count, builder->arena);
+    if (map->member_count > 0) {
+        name_fields(map->members, map->member_count, builder->arena);
     }
     for (uint32_t i = 0; i < map->member_count && error == 0; i++) {
         error = build_field(builder, map, depth + 1, &map->members[i]);
@@ -249,14 +237,11 @@ static int build_map(struct builder *builder, uint32_t depth, struct gs_gen_fiel
         return error;
     }
     map->wildcard = new_fields(1, builder->arena);
-    if (map->wildcard == NULL) {
-        return GS_ENOMEM;
-    }
     map->wildcard->name = (struct gs_gen_name){.text = gs_slice_make("*", 1), .literal = "\"*\"", .identifier = "item"};
     return has_wildcard ? build_field(builder, map, depth + 1, map->wildcard) : 0;
 }
 
-/* Completes a field that has only its name. Returns 0, GS_ENOMEM, or GS_ETOOBIG if the tree is too large. */
+/* Completes a field that has only its name. Returns 0 or GS_ETOOBIG if the tree is too large. */
 static int build_field(struct builder *builder, const struct gs_gen_field *parent, uint32_t depth,
                        struct gs_gen_field *field) {
     if (++builder->field_count > TREE_FIELDS_MAX) {
@@ -265,12 +250,14 @@ static int build_field(struct builder *builder, const struct gs_gen_field *paren
     builder->path[depth - 1] = field->name.text;
     const struct gs_path path = {.depth = depth, .names = builder->path};
     const struct gs_schema_field *rule = gs_schema_find(builder->schema, &path);
-    const int error = rule != NULL ? describe_field(rule, &path, field, builder->arena) : 0;
-    if (error != 0 || (rule != NULL && rule->type != GS_TYPE_MAP)) {
-        return error;
+    if (rule != NULL) {
+        describe_field(rule, &path, field, builder->arena);
+    }
+    if (rule != NULL && rule->type != GS_TYPE_MAP) {
+        return 0;
     }
     field->suffix = gs_gen_nested_suffix(parent->suffix, field->name.identifier, builder->arena);
-    return field->suffix == NULL ? GS_ENOMEM : build_map(builder, depth, field);
+    return build_map(builder, depth, field);
 }
 
 static struct gs_gen_field root_of(const struct gs_schema_file *file) {
@@ -296,54 +283,52 @@ static int build_type(const struct gs_schema_file *file, struct gs_gen_field *ro
     return error;
 }
 
-static int build_declared(const struct gs_declaration *declaration, struct gs_gen_field *field, struct gs_arena *arena);
+static void build_declared(const struct gs_declaration *declaration, struct gs_gen_field *field,
+                           struct gs_arena *arena);
 
 /* `declaration` may be NULL for any value. */
-static int build_nested(const struct gs_declaration *declaration, const struct gs_gen_field *parent,
-                        struct gs_gen_field *field, struct gs_arena *arena) {
+static void build_nested(const struct gs_declaration *declaration, const struct gs_gen_field *parent,
+                         struct gs_gen_field *field, struct gs_arena *arena) {
     field->suffix = gs_gen_nested_suffix(parent->suffix, field->name.identifier, arena);
-    return field->suffix == NULL ? GS_ENOMEM : declaration != NULL ? build_declared(declaration, field, arena) : 0;
+    if (declaration != NULL) {
+        build_declared(declaration, field, arena);
+    }
 }
 
-static int build_collection(const struct gs_declaration *declaration, struct gs_gen_field *field,
-                            struct gs_arena *arena) {
+static void build_collection(const struct gs_declaration *declaration, struct gs_gen_field *field,
+                             struct gs_arena *arena) {
     const uint32_t count = declaration->count;
     field->kind = declaration->kinds == GS_DECLARES_LIST ? GS_GEN_LIST : GS_GEN_MAP;
     field->members = new_fields(count + 1, arena);
-    if (field->members == NULL) {
-        return GS_ENOMEM;
-    }
     for (; field->member_count < count; field->member_count++) {
         field->members[field->member_count].name.text = declaration->members[field->member_count].rule.declared;
     }
-    int error = name_fields(field->members, count, arena); /* they are sorted already */
-    for (uint32_t i = 0; i < count && error == 0; i++) {
-        error = build_nested(&declaration->members[i], field, &field->members[i], arena);
+    name_fields(field->members, count, arena); /* they are sorted already */
+    for (uint32_t i = 0; i < count; i++) {
+        build_nested(&declaration->members[i], field, &field->members[i], arena);
     }
-    if (error != 0 || declaration->is_closed) {
-        return error;
+    if (declaration->is_closed) {
+        return;
     }
     struct gs_gen_field *item = &field->members[count];
     item->name.identifier = "item";
     *(field->kind == GS_GEN_LIST ? &field->element : &field->wildcard) = item;
-    return build_nested(declaration->items, field, item, arena);
+    build_nested(declaration->items, field, item, arena);
 }
 
 /* Completes a field that has its name and its suffix. */
-static int build_declared(const struct gs_declaration *declaration, struct gs_gen_field *field,
-                          struct gs_arena *arena) {
+static void build_declared(const struct gs_declaration *declaration, struct gs_gen_field *field,
+                           struct gs_arena *arena) {
     field->is_required = declaration->rule.required;
     if (declaration->kinds == GS_DECLARES_LIST || declaration->kinds == GS_DECLARES_OBJECT) {
-        return build_collection(declaration, field, arena);
-    }
-    if (declaration->kinds == 0) {
+        build_collection(declaration, field, arena);
+    } else if (declaration->kinds == 0) {
         describe_value(&declaration->rule, field);
         /* Unlike a register, an argument can be an object, and null counts as absent. */
         field->value = field->value == GS_GEN_SCALAR_OR_ARRAY  ? GS_GEN_JSON
                        : field->value == GS_GEN_STRING_OR_NULL ? GS_GEN_STRING
                                                                : field->value;
     }
-    return 0;
 }
 
 static int build_action(const struct gs_schema_file *file, struct gs_gen_field *args, struct gs_gen_field *result,
@@ -353,10 +338,10 @@ static int build_action(const struct gs_schema_file *file, struct gs_gen_field *
     int error = gs_action_check_name(args->name.text, problem);
     error = error != 0 ? error : gs_action_definition_read(file->definition, arena, &definition, problem);
     if (error == 0 && definition.args.length > 0) {
-        error = build_declared(&definition.arguments, args, arena);
+        build_declared(&definition.arguments, args, arena);
     }
     if (error == 0 && definition.result.length > 0) {
-        error = build_declared(&definition.results, result, arena);
+        build_declared(&definition.results, result, arena);
     }
     return error;
 }
@@ -374,7 +359,7 @@ static enum gs_gen_value widen(const struct gs_gen_field *column, bool is_first,
 }
 
 /* Infers the type of each column from its cells. A wildcard stands for the columns beyond COLUMNS_MAX. */
-static int build_row(const struct gs_schema_table *table, struct gs_gen_field *root, struct gs_arena *arena) {
+static void build_row(const struct gs_schema_table *table, struct gs_gen_field *root, struct gs_arena *arena) {
     enum { COLUMNS_MAX = 256 };
     uint32_t cells[COLUMNS_MAX] = {0};
     uint32_t rows = 0;
@@ -382,9 +367,6 @@ static int build_row(const struct gs_schema_table *table, struct gs_gen_field *r
                                   .kind = GS_GEN_MAP,
                                   .suffix = "",
                                   .members = new_fields(COLUMNS_MAX + 1, arena)};
-    if (root->members == NULL) {
-        return GS_ENOMEM;
-    }
     for (struct gs_items row = gs_items_of(table->rows); gs_items_next(&row); rows++) {
         for (struct gs_items cell = gs_items_of(row.value); gs_items_next(&cell);) {
             uint32_t at = 0;
@@ -403,7 +385,7 @@ static int build_row(const struct gs_schema_table *table, struct gs_gen_field *r
     for (uint32_t i = 0; i < root->member_count; i++) {
         root->members[i].is_required = cells[i] == rows;
     }
-    return name_fields(root->members, root->member_count, arena);
+    name_fields(root->members, root->member_count, arena);
 }
 
 int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret_model,
@@ -414,8 +396,7 @@ int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret
                                  .results = new_fields(folder->count, arena),
                                  .tables = new_fields(folder->table_count, arena)};
     const struct gs_schema_file *file = NULL;
-    int error =
-        model.types == NULL || model.args == NULL || model.results == NULL || model.tables == NULL ? GS_ENOMEM : 0;
+    int error = 0;
     for (uint32_t i = 0; i < folder->count && error == 0; i++) {
         file = &folder->files[i];
         if (file->kind == GS_FILE_TYPE) {
@@ -426,14 +407,16 @@ int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret
         }
     }
     for (; model.table_count < folder->table_count && error == 0; model.table_count++) {
-        error = build_row(&folder->tables[model.table_count], &model.tables[model.table_count], arena);
+        build_row(&folder->tables[model.table_count], &model.tables[model.table_count], arena);
     }
-    error = error != 0 ? error : name_fields(model.tables, model.table_count, arena);
-    error = error != 0 ? error : name_fields(model.types, model.type_count, arena);
-    error = error != 0 ? error : name_fields(model.args, model.action_count, arena);
-    error = error != 0 ? error : name_fields(model.results, model.action_count, arena);
+    if (error == 0) {
+        name_fields(model.tables, model.table_count, arena);
+        name_fields(model.types, model.type_count, arena);
+        name_fields(model.args, model.action_count, arena);
+        name_fields(model.results, model.action_count, arena);
+    }
     if (error != 0) {
-        *ret_failed = error == GS_ENOMEM ? NULL : file;
+        *ret_failed = file;
         return error;
     }
     *ret_model = model;

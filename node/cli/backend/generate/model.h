@@ -69,8 +69,7 @@ struct gs_gen_model {
 };
 
 /* Validates the definitions of `folder`, except their Lua code, and builds the model in the folder's arena. On an
- * error,
- * `*ret_failed` is the invalid definition, or NULL if memory ran out. */
+ * error, `*ret_failed` is the invalid definition. */
 int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret_model,
                        const struct gs_schema_file **ret_failed, struct gs_problem *problem);
 

@@ -1,7 +1,5 @@
 #include "node/cli/backend/generate/names.h"
 
-#include <globalstate/error.h>
-
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +9,7 @@ enum { CHARACTERS_MAX = 64, SUFFIX_BYTES_MAX = 160, SHORT_HASH_SIZE = 3, HASH_SI
 /* Moves the text into the arena, and closes the buffer. */
 static const char *finish(struct gs_buffer *text, struct gs_arena *arena) {
     gs_buffer_byte(text, '\0');
-    const char *copy = text->failed != 0 ? NULL : gs_arena_copy(arena, text->bytes, text->length);
+    const char *copy = gs_arena_copy(arena, text->bytes, text->length);
     gs_buffer_close(text);
     return copy;
 }
@@ -101,7 +99,7 @@ static int compare_identifiers(const void *a, const void *b) {
     return strcmp((*(struct gs_gen_name *const *)a)->identifier, (*(struct gs_gen_name *const *)b)->identifier);
 }
 
-static int hash_duplicates(struct gs_gen_name **names, uint32_t count, size_t hash_size, struct gs_arena *arena) {
+static void hash_duplicates(struct gs_gen_name **names, uint32_t count, size_t hash_size, struct gs_arena *arena) {
     const char *previous = "";
     qsort((void *)names, count, sizeof(struct gs_gen_name *), compare_identifiers);
     for (uint32_t i = 0; i < count; i++) {
@@ -109,31 +107,24 @@ static int hash_duplicates(struct gs_gen_name **names, uint32_t count, size_t ha
         if (strcmp(own, previous) == 0 || (i + 1 < count && strcmp(own, names[i + 1]->identifier) == 0)) {
             names[i]->identifier = make_identifier(names[i]->text, hash_size, arena);
         }
-        if (names[i]->identifier == NULL) {
-            return GS_ENOMEM;
-        }
         previous = own;
     }
-    return 0;
 }
 
-int gs_gen_names_assign(struct gs_gen_name **names, uint32_t count, struct gs_arena *arena) {
+void gs_gen_names_assign(struct gs_gen_name **names, uint32_t count, struct gs_arena *arena) {
     for (uint32_t i = 0; i < count; i++) {
         names[i]->literal = gs_gen_literal(names[i]->text, arena);
         names[i]->identifier = make_identifier(names[i]->text, 0, arena);
-        if (names[i]->literal == NULL || names[i]->identifier == NULL) {
-            return GS_ENOMEM;
-        }
     }
-    const int error = hash_duplicates(names, count, SHORT_HASH_SIZE, arena);
-    return error != 0 ? error : hash_duplicates(names, count, HASH_SIZE, arena);
+    hash_duplicates(names, count, SHORT_HASH_SIZE, arena);
+    hash_duplicates(names, count, HASH_SIZE, arena);
 }
 
 const char *gs_gen_nested_suffix(const char *parent, const char *identifier, struct gs_arena *arena) {
     struct gs_buffer out = {0};
     gs_buffer_printf(&out, "%s_%s", parent, identifier);
     const char *whole = finish(&out, arena);
-    if (whole == NULL || strlen(whole) <= SUFFIX_BYTES_MAX) {
+    if (strlen(whole) <= SUFFIX_BYTES_MAX) {
         return whole;
     }
     gs_buffer_text(&out, "_path");

@@ -1,5 +1,5 @@
 /* Converts the names in a schema into literals and identifiers. All results are ASCII, are valid in both C# and
- * TypeScript, and live in `arena`. A NULL result means that memory ran out. Names must be valid UTF-8. */
+ * TypeScript, and live in `arena`. Names must be valid UTF-8. */
 #ifndef GS_NODE_CLI_BACKEND_GENERATE_NAMES_H
 #define GS_NODE_CLI_BACKEND_GENERATE_NAMES_H
 
@@ -17,8 +17,8 @@ const char *gs_gen_literal(struct gs_slice text, struct gs_arena *arena);
 
 /* Sets the literals and the identifiers of the different names of one scope, and reorders the array. If several names
  * would have the same identifier, all of them get a hash, so that an identifier never moves from one to another.
- * Otherwise an identifier depends only on its own name. Returns 0 or GS_ENOMEM. */
-int gs_gen_names_assign(struct gs_gen_name **names, uint32_t count, struct gs_arena *arena);
+ * Otherwise an identifier depends only on its own name. */
+void gs_gen_names_assign(struct gs_gen_name **names, uint32_t count, struct gs_arena *arena);
 
 /* Returns PARENT_IDENTIFIER, or a hash of it if compilers could find it too long. */
 const char *gs_gen_nested_suffix(const char *parent, const char *identifier, struct gs_arena *arena);

@@ -82,8 +82,9 @@ OpUnset:
       type: boolean
       description: >-
         If `true`, the operation also removes bounded counters that are above their bound, as a DELETE does.
-        Without `force`, such an operation is rejected with
-        `rights_left`.
+        Without `force`, such an operation is rejected with `rights_left`. A counter at 0 still counts toward its map's
+        `maxSize`. To remove a used-up counter without reading it, send the `increment` and an `unset` in one write, and
+        after `rights_left` send the `increment` alone.
 OpIncrement:
   type: object
   description: |
@@ -171,8 +172,8 @@ OpReset:
   description: >-
     Starts a new, empty season of a leaderboard. Scores that other regions write before they receive the reset belong to
     the previous season. A reset to the current season has no effect, and a reset to an earlier season is rejected.
-    If a PUT arrives after the reset, but its `Base-Version` comes from a read before the reset, the PUT's changes
-    to the leaderboard are ignored.
+    Season 0 precedes the first reset. A date such as 20260401 is a good number. If a PUT arrives after the reset, but
+    its `Base-Version` comes from a read before the reset, the PUT's changes to the leaderboard are ignored.
   additionalProperties: false
   required: [op, path, season]
   properties:
@@ -217,7 +218,8 @@ OpRequire:
     A precondition for the whole event. If any of the given conditions is false, the event is rejected with
     `guard_failed` and changes nothing. The conditions are evaluated after the preceding operations of the event. For
     `min` and `max`, a missing field of an existing aggregate counts as its `initial` value in the schema. Any other
-    missing field counts as 0.
+    missing field counts as 0. `{"op":"require","path":"","exists":true}` keeps a mistyped id from creating an
+    aggregate.
   additionalProperties: false
   required: [op, path]
   properties:
@@ -245,7 +247,8 @@ OpExpire:
     The region that set the expiry time writes `gs.expiry.announced`. A renewal or cancellation that any region has
     accepted in time brings the whole aggregate back. When every region that has started and is not drained, suspended
     or retired has acknowledged the announcement, one `gs.expired` event deletes the data, with all late writes. A home,
-    or the only such region, skips the announcement.
+    or the only such region, skips the announcement. An aggregate that is erased before its deletion gets no
+    `gs.expired`.
 
     A write that would create the aggregate again waits for that deletion, for 3 seconds or a longer `Wait`, and then
     fails with `overloaded`. Until all regions have discarded their rights of the aggregate's bounded counters, it
@@ -327,7 +330,8 @@ OpUpdate:
   type: object
   description: >-
     Replaces the value of a log entry, which keeps its id, time and position. The operation fails with `guard_failed` if
-    the entry does not exist. Of concurrent updates, the last one wins. A concurrent deletion wins over all of them.
+    the entry does not exist. Of concurrent updates, the last one wins, and no conflict is recorded. A concurrent
+    deletion wins over all of them.
   additionalProperties: false
   required: [op, path, id, value]
   properties:

@@ -2,7 +2,25 @@ StateShown:
   description: The current state of an aggregate, or a past state if the request has `at` or `atVersion`.
   oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/PastState"}]
 PatchedState:
-  oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/AbsentState"}]
+  oneOf: [{$ref: "#/components/schemas/State"}, {$ref: "#/components/schemas/OmittedState"}, {$ref: "#/components/schemas/AbsentState"}]
+OmittedState:
+  type: object
+  description: >-
+    The result of a change that has only `score` and `append` operations, apart from conditions, if the `State` would
+    exceed 64 KiB. A request with `Prefer: return=representation` or `fields` gets the `State`.
+  additionalProperties: false
+  required: [aggregateType, aggregateId, version, vectorClock, stateOmitted, updatedAt, region]
+  properties:
+    aggregateType: {$ref: "#/components/schemas/Name"}
+    aggregateId: {$ref: "#/components/schemas/Name"}
+    version: {$ref: "#/components/schemas/Count"}
+    vectorClock: {$ref: "#/components/schemas/VectorClock"}
+    stateOmitted: {type: boolean, description: "Always `true`."}
+    alreadyApplied: {$ref: "#/components/schemas/AlreadyApplied"}
+    updatedAt: {$ref: "#/components/schemas/Time"}
+    expiresAt: {$ref: "#/components/schemas/Time"}
+    region: {$ref: "#/components/schemas/Region"}
+    home: {type: object, additionalProperties: false, required: [region], properties: {region: {$ref: "#/components/schemas/Region"}}}
 AbsentState:
   type: object
   description: The result of a change with `once` if the aggregate does not exist, for example because it was deleted.
@@ -148,10 +166,39 @@ StateList:
   properties:
     items: {type: array, items: {$ref: "#/components/schemas/State"}}
     next: {type: string, nullable: true, description: "The `cursor` value for the next page, or null on the last page."}
+    ids: {type: array, items: {$ref: "#/components/schemas/Name"}, description: "Present with `ids=true`."}
     usedNames:
       type: array
       description: Present with `usedNames=true`. Has one element for each element of `items`, in the same order.
       items: {$ref: "#/components/schemas/UsedNames"}
+    hidden:
+      type: array
+      description: Present with `moment`. Has one element for each element of `items`, in the same order.
+      items: {$ref: "#/components/schemas/Hidden"}
+    erased:
+      allOf: [{$ref: "#/components/schemas/Count"}]
+      description: Present with `moment`. The number of aggregates that this page omits because they were erased since.
+Hidden:
+  type: object
+  description: What an aggregate has beyond its state. `seasons` counts its leaderboards that have had a `reset`.
+  additionalProperties: false
+  required: [usedNames, types, timers, seasons, hyperloglogs]
+  properties:
+    usedNames: {$ref: "#/components/schemas/UsedNames"}
+    types:
+      type: array
+      description: The fields that the schema does not declare, except maps and registers.
+      items:
+        type: object
+        additionalProperties: false
+        required: [type, paths]
+        properties:
+          type: {type: string}
+          bound: {type: integer, format: int64, description: "The bound of these bounded counters, unless it is 0."}
+          paths: {type: array, items: {type: string}}
+    timers: {$ref: "#/components/schemas/Count"}
+    seasons: {$ref: "#/components/schemas/Count"}
+    hyperloglogs: {$ref: "#/components/schemas/Count"}
 UsedNames:
   type: array
   description: >-

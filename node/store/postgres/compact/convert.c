@@ -64,7 +64,6 @@ static int begin_if_lossless(struct gs_pg_link *link, void (*name_loss)(const ch
     int error = describe_migrations(link, true, &known);
     error = error != 0 ? error : describe_migrations(link, false, &known);
     gs_buffer_byte(&known, '\0');
-    error = error != 0 ? error : known.failed;
     error = error != 0 ? error : gs_pg_link_command(link, "BEGIN; SET LOCAL jit = off; LOCK event_store, audit_log");
     error = error != 0 ? error : gs_pg_link_query(link, gs_objects_migrations[0].sql, &rows);
     for (int row = 0; row < PQntuples(rows); row++) {

@@ -14,6 +14,7 @@ enum {
     LABEL_BYTES_MAX = 16 * 1024 * 1024,
     LABELED_ROWS_MAX = 4 * 1000 * 1000,
     CANDIDATES = 4096,
+    CHANGE_FIELD = 6,
     TEMPLATE_AGGREGATES_MIN = 4 /* so many aggregates use a template before it is stored */
 };
 
@@ -68,9 +69,6 @@ static int begin(struct gs_pg_projector *projector) {
     }
     forget(projector);
     projector->labels = labels = calloc(1, sizeof *labels);
-    if (labels == NULL) {
-        return GS_ENOMEM;
-    }
     randombytes_buf(labels->table.secret, sizeof labels->table.secret);
     error = gs_pg_query_number(&projector->link, "renew_labels", &labels->first);
     labels->next = labels->first;
@@ -112,9 +110,9 @@ static void put_label(struct gs_pg_labels *labels, const struct gs_pg_event *eve
     }
 }
 
-/* Finds or adds the event's label of that kind. The number is 0 for a template that is not common. GS_ENOMEM. */
-static int find_label(struct gs_pg_labels *labels, const struct gs_pg_event *event, enum label_kind kind,
-                      uint64_t *ret_number) {
+/* Finds or adds the event's label of that kind. The number is 0 for a template that is not common. */
+static void find_label(struct gs_pg_labels *labels, const struct gs_pg_event *event, enum label_kind kind,
+                       uint64_t *ret_number) {
     const struct gs_slice name = kind == ACTOR ? event->actor : event->event->event_type;
     const int32_t prefix[] = {(int32_t)kind, event->month, (int32_t)name.length};
     struct gs_buffer *key = &labels->key;
@@ -122,25 +120,19 @@ static int find_label(struct gs_pg_labels *labels, const struct gs_pg_event *eve
     gs_buffer_append(key, prefix, sizeof prefix);
     gs_buffer_append(key, name.bytes, name.length);
     gs_buffer_append(key, labels->template.pattern.bytes, kind == TEMPLATE ? labels->template.pattern.length : 0);
-    if (key->failed != 0 || labels->template.pattern.failed != 0 || labels->template.numbers.failed != 0) {
-        return GS_ENOMEM;
-    }
     struct label *label = (struct label *)gs_table_find(&labels->table, slice_of(key));
     if (label != NULL || (kind == TEMPLATE && !is_common(labels, event->aggregate))) {
         *ret_number = label != NULL ? label->number : 0;
-        return 0;
+        return;
     }
     label = gs_arena_alloc(&labels->arena, sizeof *label + key->length);
-    if (label == NULL) {
-        return GS_ENOMEM;
-    }
     put_label(labels, event, kind);
     memcpy(label->key, key->bytes, key->length);
     label->entry.key = gs_slice_make(label->key, key->length);
     *ret_number = label->number = labels->next;
     labels->next += 2;
     labels->bytes += sizeof *label + key->length;
-    return gs_table_insert(&labels->table, &label->entry);
+    gs_table_insert(&labels->table, &label->entry);
 }
 
 static uint8_t nibble_of(uint8_t character) {
@@ -187,7 +179,7 @@ static bool has_own_vector(const struct gs_pg_event *event) {
     return event->vector->count == 1 && pairs[0].origin == event->origin && pairs[0].seq == event->event->seq;
 }
 
-/* The view event_heads reads the fields in this order. */
+/* The view event_heads reads the fields in this order. A complete row has "00" as its change, in place of "0". */
 static void put_head(struct gs_buffer *row, struct gs_buffer *text, const struct gs_pg_event *event, uint64_t shape,
                      uint64_t actor) {
     const struct gs_history_entry *entry = &event->entry;
@@ -196,12 +188,15 @@ static void put_head(struct gs_buffer *row, struct gs_buffer *text, const struct
     const uint32_t origins = has_own_vector(event) ? 0 : gs_pg_vector_length(event->vector);
     text->length = 0;
     for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        if (i == CHANGE_FIELD && event->is_complete) {
+            gs_buffer_byte(text, '0');
+        }
         write_decimal(text, fields[i], ',');
     }
     for (uint32_t origin = 1; origin <= origins; origin++) {
         write_decimal(text, gs_pg_vector_seq(event->vector, origin), '-');
     }
-    text->length -= text->failed == 0 ? 1 : 0;
+    text->length -= 1;
     put_nibbles(row, text);
 }
 
@@ -231,15 +226,13 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
         gs_buffer_append(json, slice->json[i].bytes, slice->json[i].length);
     }
     gs_pg_replace_nul_escapes(json);
-    int error = json->failed != 0 ? json->failed : find_label(labels, event, ACTOR, &actor);
-    if (error == 0 &&
-        gs_event_template_split(&labels->template, slice_of(json), event->event->changes[event->change].aggregate_id)) {
-        error = find_label(labels, event, TEMPLATE, &shape);
+    find_label(labels, event, ACTOR, &actor);
+    if (gs_event_template_split(&labels->template, slice_of(json), event->event->changes[event->change].aggregate_id)) {
+        find_label(labels, event, TEMPLATE, &shape);
     }
     const bool is_whole = shape == 0;
-    error = error == 0 && is_whole ? find_label(labels, event, WHOLE, &shape) : error;
-    if (error != 0) {
-        return error;
+    if (is_whole) {
+        find_label(labels, event, WHOLE, &shape);
     }
     labels->rows++;
     gs_pg_copy_row(row, 4);
@@ -252,7 +245,7 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     } else {
         put_arguments(row, &labels->text, &labels->template);
     }
-    return labels->text.failed != 0 ? labels->text.failed : row->failed;
+    return 0;
 }
 
 static int add_month(struct gs_pg_projector *projector, int month) {

@@ -124,7 +124,6 @@ void gs_event_template_put(const struct gs_event_template *template, struct gs_b
             gs_buffer_byte(&text, byte);
         }
     }
-    row->failed = text.failed != 0 ? text.failed : row->failed;
     gs_buffer_close(&text);
 }
 

@@ -20,9 +20,8 @@ static void close_loaded(struct loaded *loaded) {
 /* GS_ECORRUPT if the records are damaged. The lists are decoded even then. */
 static int decode(struct loaded *loaded) {
     const struct gs_pg_stored_segment *stored = &loaded->stored;
-    return gs_segment_decode_lists(stored->lists, stored->last, &loaded->lists) == GS_ENOMEM
-               ? GS_ENOMEM
-               : gs_segment_decode_records(stored->records, stored->last, stored->last, &loaded->records);
+    (void)gs_segment_decode_lists(stored->lists, stored->last, &loaded->lists);
+    return gs_segment_decode_records(stored->records, stored->last, stored->last, &loaded->records);
 }
 
 static int run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters) {
@@ -106,7 +105,6 @@ static int run_with_rows(struct gs_pg_link *link, const char *name, const struct
                                      GS_PG_OID_INT8, GS_PG_OID_INT8,  GS_PG_OID_BYTEA};
     struct gs_buffer arrays[6] = {{0}};
     struct gs_pg_parameters parameters = {.count = 0};
-    int error = 0;
     for (uint32_t i = 0; i < segment->count; i++) {
         const struct gs_log_row *row = &segment->rows[i];
         uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
@@ -118,10 +116,10 @@ static int run_with_rows(struct gs_pg_link *link, const char *name, const struct
         gs_pg_put_int8(&arrays[4], row->last_seq);
         gs_pg_put_bytes(&arrays[5], gs_slice_make(checksum, sizeof checksum));
     }
-    for (int i = 0; error == 0 && i < count; i++) {
-        error = gs_pg_add_array(&parameters, &arrays[i], segment->count, types[i]);
+    for (int i = 0; i < count; i++) {
+        gs_pg_add_array(&parameters, &arrays[i], segment->count, types[i]);
     }
-    error = error != 0 ? error : run(link, name, &parameters);
+    int error = run(link, name, &parameters);
     for (int i = 0; i < 6; i++) {
         gs_buffer_close(&arrays[i]);
     }

@@ -78,8 +78,8 @@ void gs_pg_log_forget(struct gs_pg_link *link) {
 /* Decodes at least up to the position `until`. `*ret_segment` is valid until the link is used again. */
 static int open_value(struct gs_pg_link *link, bool is_lists, struct gs_slice bytes, uint64_t last, uint64_t until,
                       const struct gs_segment **ret_segment) {
-    if (link->opened == NULL && (link->opened = calloc(1, sizeof *link->opened)) == NULL) {
-        return GS_ENOMEM;
+    if (link->opened == NULL) {
+        link->opened = calloc(1, sizeof *link->opened);
     }
     struct opened *opened = is_lists ? &link->opened->lists : &link->opened->records;
     const bool is_same =
@@ -93,8 +93,16 @@ static int open_value(struct gs_pg_link *link, bool is_lists, struct gs_slice by
     const int error = is_lists ? gs_segment_decode_lists(bytes, last, &opened->segment)
                                : gs_segment_decode_records(bytes, last, opened->until, &opened->segment);
     gs_buffer_append(&opened->bytes, bytes.bytes, bytes.length);
-    opened->last = error == 0 && opened->bytes.failed == 0 ? last : 0;
+    opened->last = error == 0 ? last : 0;
     return error;
+}
+
+bool gs_pg_log_open(struct gs_pg_link *link, struct gs_slice records, uint64_t last, struct gs_log_row *row) {
+    const struct gs_segment *segment = NULL;
+    const int error = open_value(link, false, records, last, row->position, &segment);
+    const struct gs_log_row *found = error == 0 ? gs_segment_find(segment, row->position) : NULL;
+    *row = found != NULL ? *found : *row;
+    return found != NULL;
 }
 
 static uint64_t number_at(const void *bytes) {
@@ -166,7 +174,7 @@ static int describe_damage(struct gs_pg_link *link, uint64_t first, uint64_t las
     PGresult *outlines = NULL;
     int error = gs_pg_run_numbers(link, "outlines", &last, 1, &outlines);
     for (uint64_t at = first; error == 0 && at <= last && ret_rows->count < GS_SEGMENT_ROWS_MAX; at++) {
-        error = gs_segment_add(ret_rows, &(struct gs_log_row){.position = at});
+        gs_segment_add(ret_rows, &(struct gs_log_row){.position = at});
     }
     for (int i = 0; error == 0 && i < PQntuples(outlines); i++) {
         struct gs_slice outline = gs_pg_bytes(outlines, i, 1);
@@ -290,9 +298,9 @@ static int find_lacking(struct query *query, uint64_t *ret_position) {
         gs_pg_put_bytes(&origins, gs_slice_make(&query->had->heads[i].origin, GS_ORIGIN_SIZE));
         gs_pg_put_int8(&seqs, query->had->heads[i].seq);
     }
-    int error = gs_pg_add_array(&parameters, &origins, query->had->count, GS_PG_OID_BYTEA);
-    error = error != 0 ? error : gs_pg_add_array(&parameters, &seqs, query->had->count, GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_link_run(query->link, "first_lacking", &parameters, &found);
+    gs_pg_add_array(&parameters, &origins, query->had->count, GS_PG_OID_BYTEA);
+    gs_pg_add_array(&parameters, &seqs, query->had->count, GS_PG_OID_INT8);
+    int error = gs_pg_link_run(query->link, "first_lacking", &parameters, &found);
     *ret_position = error == 0 ? gs_pg_number(found, 0, 0) : 0;
     PQclear(found);
     gs_buffer_close(&origins);
@@ -331,7 +339,7 @@ static int answer_event(struct query *query, const struct gs_pg_parameters *give
 static int answer_lacking(struct query *query, const struct gs_pg_parameters *given) {
     struct gs_vector had = {.count = (uint32_t)(given->lengths[1] - ARRAY_HEAD_SIZE) / (LENGTH_SIZE + 8)};
     had.heads = calloc(had.count, sizeof *had.heads);
-    for (size_t i = 0; had.heads != NULL && i < had.count; i++) {
+    for (size_t i = 0; i < had.count; i++) {
         const size_t at = ARRAY_HEAD_SIZE + (i + 1) * LENGTH_SIZE;
         memcpy(&had.heads[i].origin, given->values[0] + at + i * GS_ORIGIN_SIZE, GS_ORIGIN_SIZE);
         had.heads[i].seq = number_at(given->values[1] + at + i * 8);
@@ -339,7 +347,7 @@ static int answer_lacking(struct query *query, const struct gs_pg_parameters *gi
     query->had = &had;
     query->bytes_max = number_at(given->values[2]);
     query->rows_max = number_at(given->values[3]);
-    const int error = had.heads != NULL ? read_lacking(query) : GS_ENOMEM;
+    const int error = read_lacking(query);
     query->had = NULL;
     free(had.heads);
     return error;

@@ -12,6 +12,9 @@ struct gs_postgres;
  * segments. A record of a damaged segment is a row whose checksum does not match. Damaged lists are absent. */
 int gs_pg_log_run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,
                   PGresult **ret_result);
+/* Completes `row`, of which the position is set, from the records of the segment that ends at `last`. The row is valid
+ * until the link is used again. Returns false if the segment is damaged or lacks it. */
+bool gs_pg_log_open(struct gs_pg_link *link, struct gs_slice records, uint64_t last, struct gs_log_row *row);
 /* The last position of the segment whose records the link has opened last, or 0. */
 uint64_t gs_pg_log_opened(const struct gs_pg_link *link);
 /* Frees the segment that the link has opened last. */

@@ -20,6 +20,17 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      "first_position, 0, NULL, records FROM " SEGMENT_AT
      " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
      GS_PG_WRITER | GS_PG_READER},
+    /* The same for several, as far as they fit. Rows come first, and have their version lists. */
+    {"rows_at",
+     "SELECT " ROW_COLUMNS ", (SELECT list FROM event_versions WHERE position = page.position AND origin IS NOT NULL) "
+     "FROM (SELECT *, sum(octet_length(record)) OVER (ORDER BY origin IS NULL, n) - octet_length(record) AS before "
+     "FROM (SELECT DISTINCT ON (position, origin IS NULL) found.*, n FROM unnest($1::bigint[]) WITH ORDINALITY AS "
+     "wanted(at, n), LATERAL (SELECT position, origin, first_seq, last_seq, checksum, record FROM delta_log WHERE "
+     "position = at UNION ALL SELECT last_position, NULL, first_position, 0, NULL, records FROM (SELECT * FROM "
+     "log_segments WHERE last_position >= at ORDER BY last_position LIMIT 1) AS next WHERE first_position <= at "
+     "OFFSET 0) AS found ORDER BY position, origin IS NULL, n) AS each) AS page WHERE before < 1048576 "
+     "ORDER BY origin IS NULL, n",
+     GS_PG_READER},
     /* A rebuild writes rows again, so a segment's lists count only where the projection has passed without one. The
      * third column is 1 if all of them count. Damaged origins hide the lists, because a rebuild repairs both. */
     {"versions",
@@ -77,9 +88,6 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      GS_PG_PROJECTOR},
     {"rows_between",
      "SELECT " ROW_COLUMNS " FROM delta_log WHERE position BETWEEN $1::bigint AND $2::bigint ORDER BY position",
-     GS_PG_PROJECTOR},
-    {"lists_between",
-     "SELECT position, list FROM event_versions WHERE position BETWEEN $1::bigint AND $2::bigint ORDER BY position",
      GS_PG_PROJECTOR},
     /* If this transaction is lost, the rows are still there. It must not wait long with the lock that the writer needs.
      */

@@ -16,7 +16,7 @@ enum { ORIGINS, FIRSTS, LAST_SEQS, OUTLINES, ARRAYS };
 enum { VACUUM_ROWS = 256, VACUUM_PAUSE_MS = 10000, VACUUM_PAUSE_FACTOR = 100 };
 
 /* Appends the arrays that describe the rows of log_segment_origins to the parameters. */
-static int add_origins(struct gs_pg_new_segment *made, const struct gs_segment *records) {
+static void add_origins(struct gs_pg_new_segment *made, const struct gs_segment *records) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < records->count; i++) {
         const struct gs_log_row *first = &records->rows[i];
@@ -36,16 +36,13 @@ static int add_origins(struct gs_pg_new_segment *made, const struct gs_segment *
         gs_pg_put_int8(&made->arrays[FIRSTS], first->position);
         gs_pg_put_int8(&made->arrays[LAST_SEQS], records->rows[at].last_seq);
         gs_pg_put_bytes(&made->arrays[OUTLINES], gs_slice_make(outline.bytes, outline.length));
-        made->arrays[OUTLINES].failed = outline.failed != 0 ? outline.failed : made->arrays[OUTLINES].failed;
         gs_buffer_close(&outline);
         count++;
     }
-    int error = 0;
-    for (int i = 0; error == 0 && i < ARRAYS; i++) {
+    for (int i = 0; i < ARRAYS; i++) {
         const uint32_t type = i == ORIGINS || i == OUTLINES ? GS_PG_OID_BYTEA : GS_PG_OID_INT8;
-        error = gs_pg_add_array(&made->parameters, &made->arrays[i], count, type);
+        gs_pg_add_array(&made->parameters, &made->arrays[i], count, type);
     }
-    return error;
 }
 
 int gs_pg_new_segment_make(struct gs_pg_new_segment *made, uint64_t first, uint64_t last,
@@ -61,7 +58,8 @@ int gs_pg_new_segment_make(struct gs_pg_new_segment *made, uint64_t first, uint6
     gs_pg_add_bytes(&made->parameters, made->records.bytes, made->records.length);
     gs_pg_add_bytes(&made->parameters, made->lists.bytes, made->lists.length);
     gs_pg_add_bytes(&made->parameters, made->digest, sizeof made->digest);
-    return add_origins(made, records);
+    add_origins(made, records);
+    return 0;
 }
 
 void gs_pg_new_segment_close(struct gs_pg_new_segment *made) {
@@ -103,14 +101,14 @@ static int read_records(struct work *work) {
         struct gs_log_row row;
         gs_buffer_append(&work->checksums, checksum.bytes, checksum.length);
         if (gs_pg_row_load(work->record_rows, i, &row) == 0) {
-            error = gs_segment_add(&work->records, &row);
+            gs_segment_add(&work->records, &row);
         } else {
             gs_pg_put_int8(&work->damaged, gs_pg_number(work->record_rows, i, 0));
             work->damaged_count++;
             work->postgres->base.met_damage = true;
         }
     }
-    return error != 0 ? error : work->checksums.failed;
+    return error;
 }
 
 /* Merges the rows of event_versions with `old_lists`, which they replace. */
@@ -121,12 +119,14 @@ static int read_lists(struct work *work) {
     for (int i = 0; error == 0 && i <= PQntuples(work->list_rows); i++) {
         const bool is_end = i == PQntuples(work->list_rows);
         const uint64_t position = is_end ? UINT64_MAX : gs_pg_number(work->list_rows, i, 0);
-        for (; error == 0 && at < old->count && old->rows[at].position <= position; at++) {
-            error = old->rows[at].position < position ? gs_segment_add(&work->lists, &old->rows[at]) : 0;
+        for (; at < old->count && old->rows[at].position <= position; at++) {
+            if (old->rows[at].position < position) {
+                gs_segment_add(&work->lists, &old->rows[at]);
+            }
         }
-        if (error == 0 && !is_end) {
+        if (!is_end) {
             const struct gs_log_row row = {.position = position, .record = gs_pg_bytes(work->list_rows, i, 1)};
-            error = gs_segment_add(&work->lists, &row);
+            gs_segment_add(&work->lists, &row);
         }
     }
     return error;
@@ -163,8 +163,8 @@ static int add_segment(struct work *work) {
         return error;
     }
     gs_pg_add_bytes(add_range(&check, work), work->checksums.bytes, work->checksums.length);
-    error = gs_pg_add_array(add_range(&drop, work), &work->damaged, work->damaged_count, GS_PG_OID_INT8);
-    error = error != 0 ? error : read_lists(work);
+    gs_pg_add_array(add_range(&drop, work), &work->damaged, work->damaged_count, GS_PG_OID_INT8);
+    error = read_lists(work);
     if (error == 0) {
         error = gs_pg_new_segment_make(&work->made, work->range[0], work->range[1], &work->records, &work->lists);
     }
@@ -179,7 +179,10 @@ static int derive_origins(struct work *work) {
     gs_pg_add_number(&work->made.parameters, stored->last);
     gs_pg_add_bytes(&work->made.parameters, work->made.digest, sizeof work->made.digest);
     const int error = gs_segment_decode_records(stored->records, stored->last, stored->last, &work->records);
-    return error != 0 ? error : add_origins(&work->made, &work->records);
+    if (error == 0) {
+        add_origins(&work->made, &work->records);
+    }
+    return error;
 }
 
 /* After a rebuild of the history tables, the new lists replace those of a stored segment. */
@@ -190,8 +193,8 @@ static int renew_lists(struct work *work) {
     if (error != 0 || work->stored.last != work->range[1]) {
         return error;
     }
-    error = gs_segment_decode_lists(work->stored.lists, work->stored.last, &work->old_lists);
-    error = error == GS_ENOMEM ? error : read_lists(work);
+    (void)gs_segment_decode_lists(work->stored.lists, work->stored.last, &work->old_lists);
+    error = read_lists(work);
     error = error != 0 ? error : gs_segment_encode_lists(&work->lists, work->stored.last, &work->made.lists);
     gs_pg_add_bytes(add_range(&replace, work), work->made.lists.bytes, work->made.lists.length);
     gs_pg_add_bytes(&replace, work->stored.lists.bytes, work->stored.lists.length);

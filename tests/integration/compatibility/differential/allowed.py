@@ -68,7 +68,19 @@ def adds_places(_, difference):
         each for each in new if each in old or each["reason"] not in ("creation_kept", "long_value", "older_base")]
 
 
+def large_score(episode):
+    episode.patch(assign("/note", "x" * 70000))
+    episode.patch(op("score", "/board", member="ada", by=1))
+
+
+def omits_state(request, difference):
+    is_member = re.search("response/body/(state|stateOmitted|conflicts|rights)$", difference.path) is not None
+    return is_member and request.method == "PATCH" and {each["op"] for each in request.body["ops"]} <= {
+        "score", "append", "require"}
+
+
 ALLOWED: tuple[Allowed, ...] = (
+    Allowed("only scores or appends omits", omits_state, large_score, applies=says("stateOmitted")),
     Allowed("removes a value that a rollback has restored", lambda request, _: "Base-Version" in request.headers,
             put_from_before_a_rollback, diverges=True,
             applies=lambda new: "a rollback has restored" in new.get("response", {}).get("body", {}).get("detail", "")),

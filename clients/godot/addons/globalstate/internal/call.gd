@@ -5,6 +5,7 @@ const Core = preload("core.gd")
 const Region = preload("region.gd")
 const Reply = preload("reply.gd")
 const Request = preload("request.gd")
+const Socket = preload("socket.gd")
 const Outcome = GlobalStateResult.Outcome
 ## Like most problems with status 422, these show that the region did not find the key and ran the action.
 const AFTER_RUN: Array[String] = ["insufficient_rights", "wrong_season", "erased"]
@@ -141,6 +142,11 @@ func _find_decider(own: Region) -> Region:
 	return _core.regions[own.heir_answer["decider"]] if own.heir_answer["decider"] >= 0 else null
 
 func _attempt(region: Region) -> Reply:
+	await _core.sleep(_request, 0 if region.socket_failures > 0 else region.reopens_at - Time.get_ticks_msec())
+	var socket: Socket = Socket.of(_core, region) if _core.web_socket_requests and _request.fits_socket else null
+	var is_opening: Callable = func() -> bool: return region.socket == socket and not socket.serves_requests
+	if socket and region.socket_failures == 0 and not await _core.wait_while(is_opening, region, _request, 0.25):
+		return Reply.new()
 	var tokens: Array[String] = _core.causal.foreign(region.index)
 	for token: String in tokens.slice(1):  # A request carries only one causal token. Calls take turns with the others.
 		while region.is_catching_up and not _core.is_over(_request):
@@ -151,8 +157,13 @@ func _attempt(region: Region) -> Reply:
 			region.is_catching_up = false
 			if not reply.is_final:
 				return reply
-	if _is_fenced and _name == null and region.name == null:
+	var needs_name: bool = _is_fenced and _name == null and region.name == null
+	if needs_name and not await _core.wait_while(func() -> bool: return region.is_naming, region, _request, 1.0):
+		return Reply.new()
+	if needs_name and region.name == null:
+		region.is_naming = true
 		var reply: Reply = await _prepare(region, {})
+		region.is_naming = false
 		if not reply.is_final:
 			return reply
 		region.name = "" if region.name == null and reply.status != 401 else region.name

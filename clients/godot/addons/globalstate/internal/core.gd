@@ -10,6 +10,7 @@ const Request = preload("request.gd")
 const Socket = preload("socket.gd")
 const Token = preload("token.gd")
 const ATTEMPT_MS: int = 5000
+const HTTP_ATTEMPTS_MAX: int = 64
 const REMEMBERED: int = 10_000
 
 var frame: Signal:  # The tree also emits this signal while it is paused.
@@ -66,6 +67,16 @@ func sleep(request: Request, ms: int) -> void:
 	var until: int = Time.get_ticks_msec() + ms
 	while Time.get_ticks_msec() < until and not is_over(request):
 		await frame
+
+## Waits for at most a share of the request's time. Returns false if the region or the request has failed meanwhile.
+func wait_while(condition: Callable, region: Region, request: Request, share: float) -> bool:
+	var until: int = Time.get_ticks_msec() + int((request.end - Time.get_ticks_msec()) * share)
+	var suspended_until: int = region.suspended_until
+	while condition.call() and Time.get_ticks_msec() < until and not is_canceled(request):
+		await frame
+		if region.suspended_until > suspended_until:
+			return false
+	return not is_over(request)
 
 ## Updates `token.current`. Returns false if the application has not provided a token in time.
 func get_token(request: Request) -> bool:
@@ -138,21 +149,29 @@ func exchange(region: Region, request: Request, extra_headers: Dictionary = {}) 
 	var reply: Reply = Reply.new()
 	if is_over(request):
 		return reply
+	var socket: Socket = Socket.of(self, region) if web_socket_requests and request.fits_socket else null
+	socket = socket if socket and socket.serves_requests and socket.has_token(token.current) else null
+	var is_long_poll: bool = request.is_read and "wait=" in request.path
+	var queues: bool = socket == null and request.records_causal_token and not is_long_poll  # Questions never queue.
+	var is_full: Callable = func() -> bool: return region.http_attempts >= HTTP_ATTEMPTS_MAX
+	if queues and (not await wait_while(is_full, region, request, 0.8) or is_full.call()):
+		return reply
 	var headers: Dictionary = request.headers.merged(extra_headers, true)
 	var ms: int = mini(ATTEMPT_MS + request.wait_ms, request.end - Time.get_ticks_msec())
 	var deadline: String = "deadline=%d" % maxi(1, ms - mini(1000, int(ms * 0.2)))
 	headers["prefer"] = "%s, %s" % [headers["prefer"], deadline] if headers.has("prefer") else deadline
 	var sent_at: int = causal.clock
-	var socket: Socket = Socket.of(self, region) if web_socket_requests and request.fits_socket else null
-	if socket and socket.serves_requests and socket.has_token(token.current):
+	if socket:
 		await socket.exchange(self, request, headers, ms, reply)
 	else:
+		region.http_attempts += int(queues)
 		await _fetch(region, request, headers, Time.get_ticks_msec() + ms, reply)
+		region.http_attempts -= int(queues)
 	if reply.is_final:
 		region.resume()
 	elif reply.suspends and not is_canceled(request):
 		var is_excused: bool = reply.status == 0 and reply.is_uncertain and region.overload.is_active()
-		if not is_excused or (socket and socket.has_ended and socket.serves_requests):
+		if not is_excused or (socket and socket.has_ended):
 			region.suspend(reply.pause_ms)
 	if reply.is_load:
 		if not region.overload.is_active():
@@ -172,6 +191,8 @@ func exchange(region: Region, request: Request, extra_headers: Dictionary = {}) 
 ## Each HTTP attempt has its own connection, because the engine cannot tell whether an idle one is still intact.
 func _fetch(region: Region, request: Request, headers: Dictionary, end: int, reply: Reply) -> void:
 	headers.merge({"content-type": "application/json"} if request.body else {})
+	# The engine sends no length for an empty body, which some load balancers reject.
+	headers.merge({"content-length": 0} if request.body == "" and request.method in ["POST", "PUT", "PATCH"] else {})
 	headers.merge({"authorization": "Bearer " + token.current} if token.current else {})
 	var lines: Array = headers.keys().map(func(name: String) -> String: return "%s: %s" % [name, headers[name]])
 	var client: HTTPClient = HTTPClient.new()

@@ -14,6 +14,8 @@ var name: Variant  # The latest Idempotency-Region. It is "" if the node sends n
 var suspended_until: int
 var overload: Overload = Overload.new()
 var is_catching_up: bool
+var is_naming: bool
+var http_attempts: int
 var is_asking_for_heir: bool
 var heir_answer: Dictionary = {}  # The name, the index of its deciding region or -1, and the time of the answer.
 var socket: RefCounted  # See socket.gd, which also manages the next two members.

@@ -9,13 +9,15 @@ const Request = preload("request.gd")
 const Socket = preload("socket.gd")
 const PING_MS: int = 20_000
 const SILENCE_MS: int = 37_000
+const PAUSE_MS: int = 5000  # After a longer pause or wait for a ping's reply, the states may be outdated.
 
 var inboxes: Dictionary[String, Array] = {}  # The undelivered messages of each live query.
 var serves_requests: bool
 var has_ended: bool
 var suspends: bool = true  # False if the region is not to blame for the end.
-var is_missing: bool  # The node serves no WebSockets.
+var is_missing: bool  # The node serves no WebSockets to this client.
 var refusal: GlobalStateResult  # Why another attempt to connect would fail too.
+var failure: GlobalStateResult  # Why the connection could not be opened.
 var _peer: WebSocketPeer = WebSocketPeer.new()
 var _is_open: bool
 var _token: String  # The token that was sent last.
@@ -24,6 +26,11 @@ var _responses: Dictionary[int, Dictionary] = {}  # A response is empty until it
 var _last_id: int = -1  # Request 0 shows whether the node serves requests.
 var _received: int
 var _silent_ms: int
+var _read_at: int
+var _pings_at: int
+var _pings: Array[int] = []  # When each unanswered ping was sent.
+var _confirmed_at: int  # Everything that the node had sent by this time has arrived.
+var _resumed_at: int  # When the last pause ended.
 
 ## Returns the region's connection, which may still be opening, or null during a backoff.
 static func of(core: Core, region: Region) -> Socket:
@@ -34,6 +41,17 @@ static func of(core: Core, region: Region) -> Socket:
 
 func has_token(token: String) -> bool:
 	return _is_open and not has_ended and not _is_token_pending and _token == token
+
+## Pings the node soon. Returns a time for `is_current`.
+func confirm() -> int:
+	_pings_at = 0
+	return Time.get_ticks_msec()
+
+## True if the connection has been confirmed recently, and after both the given time and the last pause.
+func is_current(after: int) -> bool:
+	var now: int = Time.get_ticks_msec()
+	var is_recent: bool = now - _read_at <= PAUSE_MS and now - _confirmed_at <= PING_MS + PAUSE_MS
+	return is_recent and _confirmed_at >= maxi(after, _resumed_at)
 
 func send(message: Dictionary) -> void:
 	_send_text(Codec.encode(message))
@@ -65,15 +83,14 @@ func _send_text(text: String) -> void:
 func _run(core: Core, region: Region) -> void:
 	var _keeps_alive: Socket = self
 	await _open(core, region)
-	var before: int = Time.get_ticks_msec()
-	var pings_at: int = before + PING_MS
+	_read_at = Time.get_ticks_msec()
+	_confirmed_at = _read_at
+	_pings_at = _read_at + PING_MS
 	while _is_open and not (has_ended or core.is_closed or _silent_ms > SILENCE_MS):
-		var now: int = Time.get_ticks_msec()
-		_silent_ms += mini(now - before, 1000)  # A pause of the program is not silence.
-		before = now
 		_read(core)
-		if now >= pings_at:
-			pings_at = now + PING_MS
+		if _read_at >= _pings_at:
+			_pings_at = _read_at + PING_MS
+			_pings.append(_read_at)
 			send({"unsubscribe": "-"})
 			core.token.refresh()
 		if _token != core.token.current and not _is_token_pending:
@@ -88,6 +105,8 @@ func _open(core: Core, region: Region) -> void:
 	var asking: Request = Request.new("POST", "/stream/ticket", Core.ATTEMPT_MS)
 	var token: String = core.token.current
 	var reply: Reply = await core.exchange(region, asking)
+	failure = GlobalStateResult.new(GlobalStateResult.Outcome.NOT_SENT, 0, {"detail": "no WebSocket has opened"})
+	failure = reply if reply.status >= 400 else failure
 	if reply.status in [401, 403]:
 		suspends = false
 		if await core.get_token(asking) and (core.token.current == token or region.socket_failures > 2):
@@ -102,8 +121,12 @@ func _open(core: Core, region: Region) -> void:
 			await core.frame
 			_peer.poll()
 		_is_open = _peer.get_ready_state() == WebSocketPeer.STATE_OPEN
+	failure = null if _is_open else failure
 	if _is_open and token:
 		_send_token(token)
+	elif reply.is_final and reply.code:  # For example, a router of shards has rejected the ticket.
+		is_missing = true
+		refusal = reply
 	elif not _is_open and reply.is_final:
 		reply = await core.exchange(region, Request.new("GET", "/stream", Core.ATTEMPT_MS))
 		is_missing = reply.code == "unknown_route" and not reply.body.has("field")
@@ -115,11 +138,29 @@ func _send_token(token: String) -> void:
 	send({"token": token})
 
 func _read(core: Core) -> void:
+	var gap_ms: int = Time.get_ticks_msec() - _read_at
+	var bytes: int = 0
+	_read_at += gap_ms
+	_silent_ms += mini(gap_ms, 1000)  # A pause of the program is not silence.
+	if gap_ms > PAUSE_MS:
+		_resumed_at = _read_at
+		confirm()
 	_peer.poll()
-	while not has_ended and _peer.get_available_packet_count() > 0:
+	var packets: Array[PackedByteArray] = []
+	while _peer.get_available_packet_count() > 0:
+		packets.append(_peer.get_packet())
+		bytes += packets[-1].size()
+	# A browser keeps receiving while the game is paused, and the engine silently drops what its queue cannot hold.
+	var may_be_full: bool = packets.size() >= _peer.max_queued_packets - 1 or bytes * 2 > _peer.inbound_buffer_size
+	if OS.has_feature("web") and (may_be_full or gap_ms > PAUSE_MS):
+		has_ended = true
+		suspends = false
+		core.message_bytes = mini(maxi(core.message_bytes, bytes * 4), 256 << 20)
+	for packet: PackedByteArray in packets:
 		_received += 1
 		_silent_ms = 0
-		var message: Dictionary = Codec.map(Codec.decode(_peer.get_packet().get_string_from_utf8()))
+		var message: Dictionary = {} if has_ended else Codec.map(Codec.decode(packet.get_string_from_utf8()))
+		has_ended = message.is_empty()  # An unreadable message may have been a change.
 		for kind: String in message:
 			_dispatch(core, kind, Codec.map(message[kind]))
 	has_ended = has_ended or _peer.get_ready_state() != WebSocketPeer.STATE_OPEN
@@ -137,8 +178,10 @@ func _dispatch(core: Core, kind: String, content: Dictionary) -> void:
 		core.token.refresh()
 	elif id is String and inboxes.has(id) and kind in ["snapshot", "change", "reset", "error"]:
 		inboxes[id].append([kind, content])
-	elif kind == "error" and id == null and _is_token_pending and Codec.text(content.get("field")) != "/unsubscribe":
-		has_ended = true  # The node has rejected the token.
+	elif kind == "error" and Codec.text(content.get("field")) == "/unsubscribe":
+		_confirmed_at = _pings.pop_front() if _pings else _confirmed_at
+	elif kind == "error" and id == null and (_is_token_pending or (_last_id == 0 and not serves_requests)):
+		has_ended = true  # The node has rejected the token or the first request.
 		suspends = false
 
 func _end(core: Core, region: Region) -> void:

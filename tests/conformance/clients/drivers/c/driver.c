@@ -113,6 +113,10 @@ static void print_result(const struct command *command, int error, const struct 
         print_value(reply->json);
         if (is(command->line, "/do", "create")) {
             printf(",\"aggregate\":\"%s\"", text_of(reply->json, "/aggregateId"));
+        } else if (is(command->line, "/do", "append")) {
+            size_t length = 0;
+            printf(",\"omitted\":%s", gs_json_find_boolean(reply->json, "/stateOmitted", false) ? "true" : "false");
+            printf(",\"readable\":%s", gs_json_find(reply->json, "/state", &length) != NULL ? "true" : "false");
         } else if (is(command->line, "/do", "read")) {
             print_values(reply->json);
         } else if (is(command->line, "/do", "discover")) {
@@ -221,6 +225,8 @@ static int64_t write_field(struct command *command) {
     char path[2 * TEXT_MAX + 16];
     if (is(line, "/do", "set")) {
         gs_patch_set(patch, "/n", gs_of_integer(decimal_of(line, "/value")));
+    } else if (is(line, "/do", "append")) {
+        gs_patch_append(patch, "/log", gs_of_integer(1), 0);
     } else if (text_of(line, "/once") != NULL) {
         gs_patch_increment_once(patch, "/n", decimal_of(line, "/by"), text_of(line, "/once"));
     } else {
@@ -228,7 +234,8 @@ static int64_t write_field(struct command *command) {
     }
     snprintf(path, sizeof path, "/state/%s/%s", text_of(line, "/type"), text_of(line, "/aggregate"));
     const char *const claim = gs_json_find_boolean(line, "/claim", false) ? GS_CLIENT_CLAIM_HOME : NULL;
-    const char *const headers[] = {gs_json_find_boolean(line, "/borrow", false) ? GS_CLIENT_BORROW_HOME : claim, NULL};
+    const char *const other = gs_json_find_boolean(line, "/returnState", false) ? GS_CLIENT_RETURN_STATE : claim;
+    const char *const headers[] = {gs_json_find_boolean(line, "/borrow", false) ? GS_CLIENT_BORROW_HOME : other, NULL};
     const struct gs_request request = {"PATCH", path, gs_patch_json(patch), text_of(line, "/key"), headers};
     int64_t task = gs_async_send(client_of(line), &request, on_done, command);
     gs_patch_free(patch);

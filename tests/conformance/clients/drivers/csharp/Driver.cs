@@ -72,6 +72,20 @@ static class Driver
                 Op set = Op.Set("/n", long.Parse(command["value"].AsString()));
                 result["value"] = ValueOf(await target.PatchStateAsync(type, id, set));
                 break;
+            case "append":
+                CallOptions asks = command["returnState"].AsBoolean(false) ? new CallOptions().ReturnState() : null;
+                State appended = await target.PatchStateAsync(type, id, Op.Append("/log", 1), asks);
+                result["omitted"] = appended.StateOmitted;
+                try
+                {
+                    result["value"] = ValueOf(appended);
+                    result["readable"] = true;
+                }
+                catch (InvalidOperationException)
+                {
+                    result["readable"] = false;
+                }
+                break;
             case "get":
                 result["value"] = ValueOf(await target.GetStateAsync(type, id, null, cancel));
                 break;

@@ -33,7 +33,7 @@ type command struct {
 	Count, Concurrency, Shards     int
 	Aggregates                     gs.JSON // a number for load, and otherwise ids
 	Shard                          *int
-	AutoShards                     bool
+	AutoShards, ReturnState        bool
 	Prefix, Subject                string
 	Name, Player                   string
 	Batch, DryRun                  bool
@@ -66,6 +66,9 @@ func (c command) options() (options []gs.Option) {
 	}
 	if c.Player != "" {
 		options = append(options, gs.ForPlayer(c.Player))
+	}
+	if c.ReturnState {
+		options = append(options, gs.ReturnState())
 	}
 	if c.Borrow {
 		options = append(options, gs.BorrowHome())
@@ -187,6 +190,8 @@ func run(ctx context.Context, c command) (_ members, err error) {
 		return withValue(c.client().Patch(ctx, c.Type, c.Aggregate, gs.Patch{Ops: []op.Op{increment}}, c.options()...))
 	case "set":
 		return withValue(client.Apply(ctx, c.Type, c.Aggregate, op.Set("/n", c.Value)))
+	case "append":
+		return appendEntry(ctx, c)
 	case "get":
 		state, err := c.client().Get(ctx, c.Type, c.Aggregate)
 		if errors.Is(err, gs.NotFound) {
@@ -260,6 +265,17 @@ func withValue(state *gs.State, err error) (members, error) {
 		return nil, err
 	}
 	return members{"value": valueOf(*state)}, nil
+}
+
+func appendEntry(ctx context.Context, c command) (members, error) {
+	state, err := client.Patch(ctx, c.Type, c.Aggregate, gs.Patch{Ops: []op.Op{op.Append("/log", 1)}}, c.options()...)
+	if err != nil {
+		return nil, err
+	}
+	if errors.Is(state.Value.Decode(new(any)), gs.ErrStateOmitted) {
+		return members{"omitted": state.StateOmitted, "readable": false}, nil
+	}
+	return members{"omitted": state.StateOmitted, "readable": true, "value": valueOf(*state)}, nil
 }
 
 // copyState decodes into an untyped map, where encoding/json by itself would round integers.

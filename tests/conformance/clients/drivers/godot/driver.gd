@@ -74,6 +74,10 @@ func _perform(command: Dictionary, options: Dictionary, members: Dictionary) -> 
 			result = await _client.patch_state(type, aggregate, [op], options)
 		"set":
 			result = await _client.patch_state(type, aggregate, [{"op": "set", "path": "/n", "value": number}])
+		"append":
+			options["headers"] = {"Prefer": "return=representation"} if command.get("returnState") else {}
+			result = await _client.patch_state(type, aggregate, [{"op": "append", "path": "/log", "value": 1}], options)
+			members.merge({"omitted": result.state_omitted, "readable": result.state != null})
 		"get":
 			result = await _client.get_state(type, aggregate, options)
 			members.merge({"outcome": "ok"} if result.code == "not_found" else {})
@@ -88,6 +92,10 @@ func _perform(command: Dictionary, options: Dictionary, members: Dictionary) -> 
 			result = await _client.call_action(str(command["name"]), args, options)
 			members.merge({"value": _value_of(result.value), "eventId": result.body.get("eventId", ""),
 					"resultGone": result.body.get("resultGone", false), "hasEvent": result.body.has("event")})
+		"request":
+			var parts: PackedStringArray = str(command["path"]).split("?wait=")
+			options["query"] = {"wait": parts[1]} if parts.size() > 1 else {}
+			result = await _client.request(str(command["method"]), parts[0], null, options)
 		"playerId":
 			members["playerId"] = GlobalState.player_id(str(command["subject"]))
 		"me":

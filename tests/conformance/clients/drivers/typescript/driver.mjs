@@ -32,6 +32,16 @@ const commands = {
     async set({ type, aggregate, value }) {
         return { value: valueOf(await gs.patchState(type, aggregate, [op.set("/n", BigInt(value))])) };
     },
+    async append({ type, aggregate, returnState }) {
+        const prefer = returnState ? "return=representation" : undefined;
+        const result = await gs.patchState(type, aggregate, [op.append("/log", 1)], { prefer });
+        const omitted = result.stateOmitted === true;
+        try {
+            return { omitted, readable: true, value: valueOf(result) };
+        } catch {
+            return { omitted, readable: false };
+        }
+    },
     async get({ type, aggregate, shard }, signal) {
         return { value: valueOf(await clientOf(shard).getState(type, aggregate, { signal })) };
     },

@@ -29,4 +29,9 @@ ALLOWANCES: tuple[Allowance, ...] = (
                '--jti one',), "/output/aud"),
     Allowance("A check has one file", ("folders/libraries", "folders/export", "folders/example_market"),
               r"/exported/(hero|guild)\.(lua|exported)"),
+    Allowance("compares the rows with the cluster",
+              ("commands/import DIR/heroes.csv --type hero --dry-run --json NODE",), "/status|/output"),
+    Allowance("never overwrites play", tuple(f"commands/import DIR/{name}.csv --type hero --json NODE"
+                                             for name in ("heroes", "rejected")),
+              r"/output/\d/(writtenBefore|equal|different|new|deleted|skipped|id|result)"),
 )

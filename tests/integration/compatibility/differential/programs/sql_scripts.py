@@ -26,7 +26,7 @@ def read_scripts():
     """Yields the name and text of each script."""
     for path in sorted(FOLDER.glob("*.sql")):
         yield path.stem, path.read_text(encoding="utf-8")
-    for page in ("sql/QUERIES.md", "docs/postgresql.md"):
+    for page in ("sql/QUERIES.md", "docs/postgresql.md"):  # the paths in the previous release
         for block in re.findall(r"^```sql\n(.*?)^```", PREVIOUS.read(page), re.MULTILINE | re.DOTALL):
             for query in block.split("\n\n"):
                 yield "manual: " + query.splitlines()[0].removeprefix("-- "), query
