@@ -24,7 +24,8 @@ import sizing
 from benchmark_meters import stolen_seconds
 from benchmark_rows import ROWS, Case
 from benchmark_sides import NodeSide, RedisSide, Side, wait_quiet, wait_stored
-from benchmark_table import Results, Turn, failures, markers, split_page, stated_conditions, table, targets, write_page
+from benchmark_table import (Results, Turn, failures, markers, split_page, stated_conditions, summary, table, targets,
+                             write_page)
 from deployment_rows import DEPLOYMENTS
 from realistic_games import Stage
 from realistic_rows import CLIENTS, LONG, REALISTIC, headline
@@ -38,6 +39,7 @@ GROUPS = {"manual": ["regions", "baseline", "cost", "hit-rate", *ROWS,
           "realistic": [*REALISTIC, *DEPLOYMENTS], "small": list(ROWS)}
 DEFAULTS = {"scale": 1, "seconds": 3, "rounds": 1, "soak_minutes": 30}  # of the options that change the figures
 SETTLE_SECONDS, SETTLE_AFTER_FILL_SECONDS = 10, 60
+SHORT_SECONDS = 120  # A shorter row runs three times for the manual.
 DEFERRED_INTERVALS = 5  # A node starts its deferred checkpoints up to two seconds after heavy traffic has ended.
 SERVERS: dict[str, Callable[[contextlib.ExitStack, str], Side]] = {
     "sqlite": NodeSide,
@@ -203,22 +205,30 @@ def small(stage: Stage) -> str:
     return table(rows, benchmark.results) + f"\nThe baseline is Redis {redis}.\n"
 
 
+def run_row(options: argparse.Namespace, name: str, tokens: str) -> str:
+    with contextlib.ExitStack() as stack:
+        stage = Stage(options, tokens, stack)
+        text = small(stage) if name == "small" else MEASUREMENTS[name](stage)
+        failed = failures(stage.turns)
+        return text + (f"\nFailures: {', '.join(failed)}.\n" if failed else "")
+
+
 def run_block(options: argparse.Namespace, name: str, tokens: str) -> bool:
     """Returns whether the row and all its requests succeeded. The other rows run in either case."""
-    begun, stolen = time.monotonic(), stolen_seconds()
+    begun, stolen, is_soak = time.monotonic(), stolen_seconds(), name.startswith("soak")
     try:
-        with contextlib.ExitStack() as stack:
-            stage = Stage(options, tokens, stack)
-            text = small(stage) if name == "small" else MEASUREMENTS[name](stage)
-            if not name.startswith("soak"):  # Those rows report the steal time of single minutes.
-                text += steal_note((stolen_seconds() - stolen) / (time.monotonic() - begun))
-            failed = failures(stage.turns)
-            publish(options, text + (f"\nFailures: {', '.join(failed)}.\n" if failed else ""), name)
+        runs = [run_row(options, name, tokens)]
+        if not is_soak and not options.page and page_of(options, name) and time.monotonic() - begun < SHORT_SECONDS:
+            runs += [run_row(options, name, tokens) for _ in range(2)]
+        text = summary(runs)
+        if not is_soak:  # Those rows report the steal time of single minutes.
+            text += steal_note((stolen_seconds() - stolen) / (time.monotonic() - begun))
+        publish(options, text, name)
     except Exception:
         traceback.print_exc()
         return False
     print(f"{name}: {time.monotonic() - begun:.0f} s", file=sys.stderr)
-    return not failed and "Failures: " not in text
+    return "Failures: " not in text
 
 
 def parse_options() -> argparse.Namespace:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import math
+import re
 import statistics
 from typing import Any
 
@@ -10,6 +11,7 @@ from benchmark_rows import Case, Row
 FAILURES = {"errors": "error responses", "unanswered": "requests without a response",
             "rejectedClients": "clients rejected", "disconnectedClients": "clients disconnected",
             "unansweredClients": "clients left waiting", "unnotifiedClients": "clients not notified"}
+NUMBER = re.compile(r"(-?\d+(?:,\d{3})*(?:\.\d+)?)")
 
 Turn = dict[str, Any]  # the load generator's report, with "cpuSeconds" and, for the disk row, "diskBytes"
 Results = dict[Case, list[Turn]]
@@ -95,6 +97,21 @@ def table(rows: list[Row], results: Results) -> str:
 def targets(rows: list[Row], results: Results) -> str:
     """For the developer who runs the benchmark. The manual has no targets."""
     return "".join(f"{row.title}: {compare(row, results)[1]}\n" for row in rows if row.target is not None)
+
+
+def summary(runs: list[str]) -> str:
+    """One run's block, or that of three runs with the median of each number. A run with failures replaces them all."""
+    assert len(runs) in (1, 3)
+    failed = [text for text in runs if "Failures: " in text]
+    if failed or len(runs) == 1:
+        return (failed or runs)[0]
+    parts = [NUMBER.split(text) for text in runs]
+    if any(other[::2] != parts[0][::2] for other in parts):
+        raise ValueError("the runs differ in more than their numbers:\n" + "\n".join(runs))
+    block = parts[0].copy()
+    block[1::2] = [sorted(numbers, key=lambda number: float(number.replace(",", "")))[1]
+                   for numbers in zip(*(other[1::2] for other in parts))]
+    return "".join(block) + "\nEach figure is the median of three runs.\n"
 
 
 def markers(row: str = "") -> tuple[str, str]:

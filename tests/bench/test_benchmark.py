@@ -17,7 +17,7 @@ import unittest
 
 from benchmark_rows import ROWS
 from benchmark_sides import RedisSide
-from benchmark_table import FAILURES, compare, markers, table
+from benchmark_table import FAILURES, compare, markers, summary, table
 
 BEGIN, END = markers("small")
 PROGRAM, LOAD = map(os.path.abspath, sys.argv[1:3])
@@ -253,6 +253,17 @@ class Table(unittest.TestCase):
         self.assertIn(": missed", self.line("websocket-clients", [turn(1, idleClientBytes=20000)]))
         self.assertEqual(self.line("websocket-clients", [turn(1), turn(1, p99Ms=None, unansweredClients=7), turn(1)]),
                          "p99 9.0 ms, 2.0 KB; 7 clients left waiting | 20 µs |  |  |  | < 25 ms, < 20 KB: missed |")
+
+    def test_three_runs_give_the_median_of_each_number(self):
+        runs = [f"| p99 of 8, 16 clients | {rate}/s | {ms} ms |\n" for rate, ms in
+                (("980", "9.5"), ("12,000", "10.25"), ("1,100", "100.0"))]
+        self.assertEqual(summary(runs), "| p99 of 8, 16 clients | 1,100/s | 10.25 ms |\n\n"
+                                        "Each figure is the median of three runs.\n")
+        self.assertEqual(summary(runs[:1]), runs[0])
+        failed = runs[0] + "\nFailures: 7 error responses.\n"
+        self.assertEqual(summary([runs[1], failed, runs[2]]), failed)
+        with self.assertRaisesRegex(ValueError, "differ in more than their numbers"):
+            summary([*runs[:2], runs[2].replace("100.0 ms", "unbounded")])
 
     def test_every_row_is_rendered(self):
         results = {case: [turn(4200)] for row in ROWS.values() for case in (row.case, row.baseline) if case}
