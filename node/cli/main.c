@@ -1,3 +1,4 @@
+#include "node/base/assertion.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
 #include "node/cli/http_client.h"
@@ -97,6 +98,7 @@ int gs_cli_fail(const char *command, const char *format, ...) {
 
 void gs_cli_print_line(FILE *stream, struct gs_buffer *document) {
     gs_buffer_byte(document, '\n');
+    GS_ASSERT(document->failed == 0);
     if (isatty(fileno(stream)) == 1) {
         gs_print_lines(stream, gs_slice_make(document->bytes, document->length));
     } else {
