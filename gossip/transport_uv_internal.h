@@ -144,7 +144,7 @@ void gs_accept(uv_stream_t *listener, int status);
 void gs_accept_again(uv_timer_t *retry);
 
 /* Adds a seed that is dialed at once, or, if it is one of `key`, soon (gs_seed_begin_learned). */
-struct gs_seed *gs_seed_new(struct gs_transport *transport, const struct gs_address *address, const gs_public_key *key);
+void gs_seed_new(struct gs_transport *transport, const struct gs_address *address, const gs_public_key *key);
 /* The seed's connection is gone: dials again later. */
 void gs_seed_lost(struct gs_seed *seed, const struct gs_connection *connection);
 /* The link to `key` is gone: seeds that waited because of it are dialed soon. */

@@ -139,8 +139,7 @@ static void on_timer(uv_timer_t *timer) {
     }
 }
 
-struct gs_seed *gs_seed_new(struct gs_transport *transport, const struct gs_address *address,
-                            const gs_public_key *key) {
+void gs_seed_new(struct gs_transport *transport, const struct gs_address *address, const gs_public_key *key) {
     struct gs_seed *seed = calloc(1, sizeof *seed);
     seed->transport = transport;
     seed->address = *address;
@@ -156,7 +155,6 @@ struct gs_seed *gs_seed_new(struct gs_transport *transport, const struct gs_addr
     } else {
         (void)uv_timer_start(&seed->timer, on_timer, 0, 0);
     }
-    return seed;
 }
 
 void gs_seed_begin_learned(struct gs_seed *seed) {
