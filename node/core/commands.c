@@ -154,9 +154,9 @@ int gs_commands_step(struct gs_core *core, struct gs_update *update) {
     struct gs_waits *waits = core->waits;
     const bool is_due = waits->news || core->mono_ms >= gs_waits_due(waits, GS_LINE_REGIONS);
     waits->started_mono_ms = waits->started_mono_ms != 0 ? waits->started_mono_ms : core->mono_ms;
-    const int error = gs_elsewhere_step(core, update);
+    gs_elsewhere_step(core, update);
     waits->news = false;
-    return error == 0 && is_due ? gs_waits_retry(core, GS_LINE_REGIONS, resume, update) : error;
+    return is_due ? gs_waits_retry(core, GS_LINE_REGIONS, resume, update) : 0;
 }
 
 /* Commands are resumed first, so that they do not wait behind the batches of peers. */

@@ -240,8 +240,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
     core->mono_ms = event->mono_ms;
     gs_detector_wake(core);
     gs_clocks_look(core);
-    int error = gs_volatile_expire(core, update);
-    error = error != 0 ? error : gs_expiry_advance(core, may_list(core, event) ? UINT32_MAX : GS_EXPIRY_HIDE_PER_STEP);
+    gs_volatile_expire(core, update);
+    int error = gs_expiry_advance(core, may_list(core, event) ? UINT32_MAX : GS_EXPIRY_HIDE_PER_STEP);
     error = error != 0 ? error : dispatch(core, event, update);
     if (error == 0 && !core->mode.recovering) {
         gs_failure_step(core, update);
@@ -262,8 +262,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_follow_step(core);
         if (error == 0) {
             gs_volatile_step(core, update);
+            gs_indexes_step(core, update);
         }
-        error = error != 0 ? error : gs_indexes_step(core, update);
         error = error != 0 ? error : gs_push_step(core, update);
         error = error != 0 ? error : gs_sync_feed(core, update);
         if (error == 0) {
@@ -271,8 +271,8 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         }
     }
     if (error == 0 && !core->mode.recovering) {
-        error = gs_erasures_step(core, update);
-        error = error != 0 ? error : gs_erasures_release(core, update);
+        gs_erasures_step(core, update);
+        error = gs_erasures_release(core, update);
         if (error == 0 && update->erased_count > 0) {
             gs_import_strip(core);
         }

@@ -94,10 +94,8 @@ void sim_cold_check_redo(struct sim_world *world, const struct sim_node *node, c
         if (full == NULL) {
             continue;
         }
-        if (gs_digest_flush(whole) != 0 || gs_cold_mark(whole, full, &right) != 0) {
-            sim_fail(world, "cold: out of memory");
-            return;
-        }
+        gs_digest_flush(whole);
+        gs_cold_mark(whole, full, &right);
         ours = (struct gs_keep_marks){.ends_ms = gs_expiry_upcoming_ms(kept, cell)};
         gs_timers_mark(kept, cell, &ours);
         if ((!right.exists && !is_doubtful(kept, cell)) || !cell->listed || cell->updated != full->updated ||

@@ -117,9 +117,10 @@ static void check_marks(struct sim_world *world, const struct sim_node *node, st
         const struct gs_keep_marks *staged = &keep->states[i].marks;
         struct gs_cell *cell = gs_cell_find(core, keep->states[i].type, keep->states[i].id);
         struct gs_keep_marks own = {0};
-        if (!staged->known || gs_cold_fetch(core, cell) != 0 || gs_cold_mark(core, cell, &own) != 0) {
+        if (!staged->known || gs_cold_fetch(core, cell) != 0) {
             continue;
         }
+        gs_cold_mark(core, cell, &own);
         if (own.exists != staged->exists || own.has_rights != staged->has_rights ||
             own.leaves_rights != staged->leaves_rights || own.has_expired != staged->has_expired ||
             own.has_fingerprint != staged->has_fingerprint || own.ends_ms != staged->ends_ms ||
@@ -152,8 +153,8 @@ static void check_successor(struct sim_world *world, const struct sim_node *node
         }
         gs_update_clear(&update);
         sim_keep_check(world, node, memory, disk);
-        (void)gs_digest_flush(memory);
-        (void)gs_digest_flush(disk);
+        gs_digest_flush(memory);
+        gs_digest_flush(disk);
         gs_digest_tree_root(&memory->digest->tree, &roots[0], &counts[0]);
         gs_digest_tree_root(&disk->digest->tree, &roots[1], &counts[1]);
         if (counts[0] != counts[1] || memcmp(&roots[0], &roots[1], sizeof roots[0]) != 0) {

@@ -83,9 +83,7 @@ static void add_change(struct plan *plan, const char *type, struct gs_slice id, 
                                            .op_count = plan->op_count,
                                            .prefix = "",
                                            .precondition = precondition};
-    if (plan->changes != NULL) {
-        plan->changes[result->writes[result->write_count - 1].change_count++] = change;
-    }
+    plan->changes[result->writes[result->write_count - 1].change_count++] = change;
     plan->event_bytes += plan->op_bytes;
     plan->ops = NULL;
     plan->op_bytes = plan->op_count = plan->op_capacity = 0;

@@ -101,10 +101,10 @@ void gs_cold_close(struct gs_core *core);
 
 /* Computes the metadata that a checkpoint stores with an aggregate's state, such as its hash and expiry time. An
  * evicted aggregate must be listed, and have no redo list. */
-int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
+void gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Computes the same metadata for an entry that is not in the core's table, from its state and `updated` alone. The
- * result is not `known` if the state is erased or has only rights left. Returns 0 or the error of its encoding. */
-int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks);
+ * result is not `known` if the state is erased or has only rights left. */
+void gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks);
 /* Restores an aggregate at startup as evicted, without loading its state. It uses only the checkpoint's metadata,
  * `state->marks`, which must be present. */
 void gs_cold_restore(struct gs_core *core, struct gs_cell *cell, const struct gs_keep_state *state);

@@ -197,21 +197,19 @@ static struct gs_keep_marks retained_marks(const struct gs_core *core, const str
                                   .ends_ms = gs_expiry_upcoming_ms(core, cell)};
 }
 
-int gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
-    int error = 0;
+void gs_cold_mark(struct gs_core *core, struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
     if (cell->aggregate == NULL) {
         *ret_marks = retained_marks(core, cell);
     } else {
         *ret_marks = (struct gs_keep_marks){
             .known = true, .exists = gs_aggregate_exists(cell->aggregate), .ends_ms = gs_expiry_at(cell)};
-        error = gs_aggregate_visit_rights(cell->aggregate, mark_rights, ret_marks);
+        (void)gs_aggregate_visit_rights(cell->aggregate, mark_rights, ret_marks);
     }
-    error = error != 0 ? error : gs_digest_current_leaf(core, cell, &ret_marks->leaf);
+    gs_digest_current_leaf(core, cell, &ret_marks->leaf);
     gs_timers_mark(core, cell, ret_marks);
     ret_marks->has_expired = cell->expired && cell->expiry == 0;
     ret_marks->silent_versions = cell->silent_versions;
     ret_marks->has_fingerprint = cell->has_fingerprint;
-    return error;
 }
 
 static int mark_timer(void *context, const struct gs_timer *timer) {
@@ -223,7 +221,7 @@ static int mark_timer(void *context, const struct gs_timer *timer) {
     return 0;
 }
 
-int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
+void gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *cell, struct gs_keep_marks *ret_marks) {
     const struct gs_aggregate *aggregate = cell->aggregate;
     /* An erasure needs a checkpoint of this region. Whether an expiry has left the rights is not part of the state. */
     const bool must_read = gs_aggregate_is_erased(aggregate) || gs_aggregate_has_only_rights(aggregate);
@@ -231,12 +229,9 @@ int gs_cold_mark_unattached(const struct gs_core *core, const struct gs_cell *ce
                                         .exists = gs_aggregate_exists(aggregate),
                                         .has_fingerprint = gs_aggregate_has_fingerprint(aggregate),
                                         .ends_ms = gs_expiry_at(cell)};
-    int error = gs_aggregate_visit_rights(aggregate, mark_rights, ret_marks);
-    error = error != 0 ? error : gs_aggregate_visit_timers(aggregate, mark_timer, ret_marks);
-    if (error == 0) {
-        gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, aggregate, &ret_marks->leaf);
-    }
-    return error;
+    (void)gs_aggregate_visit_rights(aggregate, mark_rights, ret_marks);
+    (void)gs_aggregate_visit_timers(aggregate, mark_timer, ret_marks);
+    gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, aggregate, &ret_marks->leaf);
 }
 
 bool gs_cold_may_begin(const struct gs_core *core, const struct gs_keep_state *state) {

@@ -161,15 +161,14 @@ static int apply_delta(void *context, const struct gs_delta *delta) {
 }
 
 /* The state is as it was at the checkpoint's position, because any later change would have needed this load. */
-static int complete_leaf(struct gs_core *core, struct gs_cell *cell) {
+static void complete_leaf(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest_tree *tree = &core->cold->redo.at_checkpoint;
     const gs_digest_path path = gs_digest_path_of(tree->key, cell->entry.key);
     struct gs_digest_leaf leaf;
-    const int error = gs_digest_refresh(core, cell);
-    if (error == 0 && gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf)) {
+    gs_digest_refresh(core, cell);
+    if (gs_digest_tree_find(gs_digest_flushed_tree(core), &path, &leaf)) {
         gs_digest_tree_set(tree, &path, cell->entry.key, &leaf.hash);
     }
-    return error;
 }
 
 /* The state is not recorded as lost, because the next recovery would then discard the checkpoint, which may be the only
@@ -201,7 +200,9 @@ int gs_redo_apply(struct gs_core *core, struct gs_cell *cell) {
     cell->warm->kept_version = list->stored_version;
     gs_digest_changed(core, cell);
     gs_keep_touch(core, cell);
-    error = error == 0 && redo->verifies_root ? complete_leaf(core, cell) : error;
+    if (error == 0 && redo->verifies_root) {
+        complete_leaf(core, cell);
+    }
     gs_table_remove(&redo->lists, &list->entry);
     gs_buffer_close(&list->deltas);
     list->cell = NULL;

@@ -318,9 +318,10 @@ int gs_comparison_fail(struct gs_core *core, struct gs_comparison *c, enum gs_co
     struct gs_compare over = {.op = GS_COMPARE_END, .end = end};
     gs_comparison_send(c, &over, update);
     if (c->verify != NULL) {
-        return gs_verify_failed(core, c, reason, update);
+        gs_verify_failed(core, c, reason);
+    } else {
+        gs_comparison_end(core, c);
     }
-    gs_comparison_end(core, c);
     return 0;
 }
 
@@ -383,9 +384,10 @@ const struct gs_aggregate *gs_comparison_memory(struct gs_core *core, const stru
                                                 const struct gs_digest_leaf *leaf) {
     gs_hash hash;
     struct gs_cell *cell = find_cell(core, leaf->name);
-    if (cell == NULL || cell->aggregate == NULL || gs_digest_hash_cell(core, &comparison->tree, cell, &hash) != 0) {
+    if (cell == NULL || cell->aggregate == NULL) {
         return NULL;
     }
+    gs_digest_hash_cell(core, &comparison->tree, cell, &hash);
     return memcmp(hash.bytes, leaf->hash.bytes, GS_HASH_SIZE) == 0 ? cell->aggregate : NULL;
 }
 
@@ -436,29 +438,26 @@ static int take_trees(struct gs_core *core, struct gs_update *update) {
         wanted = wanted || (c != NULL && c->stage == GS_COMPARING_TREE);
     }
     struct gs_digest_tree tree;
-    int error = wanted ? gs_digest_take(core, &tree) : GS_EBUSY;
-    if (error != 0) {
-        return error == GS_EBUSY ? 0 : error;
+    if (!wanted || gs_digest_take(core, &tree) != 0) {
+        return 0;
     }
     gs_digest_note_comparisons_served(core);
     gs_givings_sealed(core, &tree);
-    error = gs_compares_take(core, &tree, update);
+    int error = gs_compares_take(core, &tree, update);
     gs_digest_tree_close(&tree);
     return error;
 }
 
 int gs_compares_tick(struct gs_core *core, struct gs_update *update) {
-    int error = gs_scrub_step(core);
-    if (error == 0) {
-        error = take_trees(core, update);
-    }
+    gs_scrub_step(core);
+    int error = take_trees(core, update);
     for (int i = 0; error == 0 && i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares->sessions[i];
         if (c == NULL || core->mono_ms < c->deadline_mono_ms || c->stage == GS_COMPARING_SCRUB) {
             continue;
         }
         if (c->verify != NULL) {
-            error = gs_verify_failed(core, c, "the peer does not respond", update);
+            gs_verify_failed(core, c, "the peer does not respond");
         } else {
             gs_comparison_end(core, c);
         }
@@ -516,7 +515,7 @@ void gs_compares_peer_down(struct gs_core *core, gs_peer peer) {
         struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->peer == peer) {
             if (c->verify != NULL) {
-                gs_verify_lost(core, c);
+                gs_verify_failed(core, c, "the link to the peer was lost");
             } else {
                 gs_comparison_end(core, c);
             }

@@ -38,9 +38,7 @@ int gs_verify_answer(struct gs_core *core, struct gs_comparison *c, struct gs_co
                      struct gs_update *update);
 int gs_verify_rebuilt(struct gs_core *core, struct gs_comparison *c, const struct gs_rebuild_slot *slot,
                       const struct gs_core_event *event, struct gs_update *update);
-int gs_verify_failed(struct gs_core *core, struct gs_comparison *c, const char *reason, struct gs_update *update);
-/* The link is gone. */
-void gs_verify_lost(struct gs_core *core, struct gs_comparison *c);
+void gs_verify_failed(struct gs_core *core, struct gs_comparison *c, const char *reason);
 
 /* judge.c: what the log (`event`, REBUILT) says of an item: the difference is counted, described and, if that is
  * wanted, put down to be mended. */

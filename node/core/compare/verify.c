@@ -60,24 +60,18 @@ static void over(struct gs_core *core, struct gs_comparison *c, struct gs_verify
     gs_comparison_end(core, c);
 }
 
-int gs_verify_failed(struct gs_core *core, struct gs_comparison *c, const char *reason, struct gs_update *update) {
+void gs_verify_failed(struct gs_core *core, struct gs_comparison *c, const char *reason) {
     struct gs_verify *verify = c->verify;
-    (void)update;
     snprintf(verify->reason, sizeof verify->reason, "%s", reason);
     over(core, c, verify, GS_VERIFY_FAILED);
-    return 0;
 }
 
-void gs_verify_lost(struct gs_core *core, struct gs_comparison *c) {
-    (void)gs_verify_failed(core, c, "the link to the peer was lost", NULL);
-}
-
-int gs_verify_cancel(struct gs_core *core, struct gs_verify *verify, struct gs_update *update) {
+void gs_verify_cancel(struct gs_core *core, struct gs_verify *verify, struct gs_update *update) {
     struct gs_comparison *c = gs_comparison_find(core, verify->comparison);
     if (c == NULL || verify->comparison == 0) {
-        return 0;
+        return;
     }
-    return gs_comparison_fail(core, c, GS_COMPARE_DONE, "cancelled", update);
+    (void)gs_comparison_fail(core, c, GS_COMPARE_DONE, "cancelled", update);
 }
 
 static void finish(struct gs_core *core, struct gs_comparison *c, struct gs_update *update) {
@@ -184,16 +178,16 @@ static int look_for(void *context, const struct gs_digest_leaf *leaf) {
 }
 
 /* The peer has one leaf below a prefix. If we have it too, the rest of what we have there is missing at the peer's. */
-static int compare_leaf(struct gs_comparison *c, const struct gs_digest_prefix *prefix,
-                        const uint8_t hash[GS_COMPARE_HASH_SIZE]) {
+static void compare_leaf(struct gs_comparison *c, const struct gs_digest_prefix *prefix,
+                         const uint8_t hash[GS_COMPARE_HASH_SIZE]) {
     struct below below = {.verify = c->verify, .hash = hash};
     c->verify->claimed++;
     (void)gs_digest_tree_visit(&c->tree, prefix, look_for, &below);
     if (below.found) {
-        return gs_digest_tree_visit(&c->tree, prefix, push_missing, &below);
+        (void)gs_digest_tree_visit(&c->tree, prefix, push_missing, &below);
+        return;
     }
     push_want(c->verify, prefix, hash);
-    return 0;
 }
 
 static int compare_inner(struct gs_comparison *c, const struct gs_digest_entry *ours,
@@ -220,11 +214,11 @@ static int compare_children(struct gs_comparison *c, const struct gs_digest_pref
     for (uint8_t i = 0; error == 0 && i < GS_DIGEST_FANOUT; i++) {
         struct gs_digest_prefix child = gs_digest_child(prefix, i);
         if ((theirs->leaf >> i & 1) != 0) {
-            error = compare_leaf(c, &child, theirs->hashes[i]);
+            compare_leaf(c, &child, theirs->hashes[i]);
         } else if ((theirs->inner >> i & 1) != 0) {
             error = compare_inner(c, &ours[i], &child, theirs->hashes[i]);
         } else if (ours[i].kind != GS_DIGEST_NONE) {
-            error = gs_digest_tree_visit(&c->tree, &child, push_missing, &below);
+            (void)gs_digest_tree_visit(&c->tree, &child, push_missing, &below);
         }
     }
     return error;
@@ -249,11 +243,8 @@ static int take_nodes(struct gs_core *core, struct gs_comparison *c, const struc
         error = compare_children(c, &prefix, &answer->children[i]);
     }
     verify->opening = 0;
-    if (error == GS_EFORMAT || is_too_much(verify)) {
+    if (error != 0 || is_too_much(verify)) {
         return contradicts(core, c, "it sent more aggregates than it counted", update);
-    }
-    if (error != 0) {
-        return error;
     }
     if (verify->want_count + verify->missing_count > GS_VERIFY_DIFFERING_MAX) {
         return gs_comparison_fail(core, c, GS_COMPARE_DONE, "too many aggregates differ to examine them all", update);
@@ -327,8 +318,8 @@ static int take_state(struct gs_core *core, struct gs_comparison *c, const struc
         }
     }
     struct below below = {.verify = c->verify, .except = &path};
-    int error = gs_digest_tree_visit(&c->tree, &want->prefix, push_missing, &below);
-    return error != 0 ? error : examine(core, c, state->name, &hash, state->state, update);
+    (void)gs_digest_tree_visit(&c->tree, &want->prefix, push_missing, &below);
+    return examine(core, c, state->name, &hash, state->state, update);
 }
 
 static int take_states(struct gs_core *core, struct gs_comparison *c, const struct gs_compare *answer,
@@ -363,14 +354,14 @@ static int take_mended(struct gs_core *core, struct gs_comparison *c, const stru
     return go_on(core, c, update);
 }
 
-static int take_end(struct gs_core *core, struct gs_comparison *c, enum gs_compare_end end, struct gs_update *update) {
+static void take_end(struct gs_core *core, struct gs_comparison *c, enum gs_compare_end end) {
     static const char *const reasons[] = {
         [GS_COMPARE_DONE] = "the peer ended the comparison",
         [GS_COMPARE_BUSY] = "the peer is busy with other comparisons",
         [GS_COMPARE_FAR] = "too many aggregates have changed since the last point that both regions have reached",
         [GS_COMPARE_DAMAGED] = "the peer cannot read its log, or it has a different history",
     };
-    return gs_verify_failed(core, c, reasons[end], update);
+    gs_verify_failed(core, c, reasons[end]);
 }
 
 int gs_verify_answer(struct gs_core *core, struct gs_comparison *c, struct gs_compare *answer,
@@ -386,7 +377,8 @@ int gs_verify_answer(struct gs_core *core, struct gs_comparison *c, struct gs_co
     case GS_COMPARE_MENDED:
         return take_mended(core, c, answer, update);
     case GS_COMPARE_END:
-        return take_end(core, c, answer->end, update);
+        take_end(core, c, answer->end);
+        return 0;
     default:
         return contradicts(core, c, "it sent a request instead of a response", update);
     }

@@ -93,7 +93,7 @@ struct gs_verify {
 int gs_verify_begin(struct gs_core *core, struct gs_verify *verify, gs_peer peer, const gs_public_key *key, bool fresh,
                     struct gs_update *update);
 /* Ends it early; the peer is told. */
-int gs_verify_cancel(struct gs_core *core, struct gs_verify *verify, struct gs_update *update);
+void gs_verify_cancel(struct gs_core *core, struct gs_verify *verify, struct gs_update *update);
 /* It must not be running. */
 void gs_verify_close(struct gs_verify *verify);
 /* 0 … 100, never less than before within one comparison. */

@@ -178,16 +178,13 @@ void gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, 
     gs_buffer_close(&bytes);
 }
 
-int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
-                        gs_hash *ret_hash) {
-    int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
-    if (error == 0 && gs_aggregate_has_parts(cell->aggregate)) {
+void gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
+                         gs_hash *ret_hash) {
+    (void)gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
+    if (gs_aggregate_has_parts(cell->aggregate)) {
         gs_fingerprinted_add(core, cell);
     }
-    if (error == 0) {
-        gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
-    }
-    return error;
+    gs_digest_leaf_of(tree, cell->entry.key, cell->aggregate, ret_hash);
 }
 
 void gs_digest_restored(struct gs_core *core, struct gs_cell *cell, const gs_hash *leaf) {
@@ -228,39 +225,36 @@ static bool locate_leaf(const struct gs_digest_tree *tree, struct gs_cell *cell,
     return false;
 }
 
-int gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash) {
+void gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash) {
     const struct gs_digest_tree *tree = &core->digest->tree;
     struct gs_digest_leaf leaf;
-    const int error = cell->dirty ? gs_digest_refresh(core, cell) : 0;
-    if (error == 0 && (locate_leaf(tree, cell, &leaf) || gs_digest_tree_find(tree, &leaf.path, &leaf))) {
-        *ret_hash = leaf.hash;
-        return 0;
+    if (cell->dirty) {
+        gs_digest_refresh(core, cell);
     }
-    return error != 0 ? error : gs_digest_hash_cell(core, tree, cell, ret_hash);
+    if (locate_leaf(tree, cell, &leaf) || gs_digest_tree_find(tree, &leaf.path, &leaf)) {
+        *ret_hash = leaf.hash;
+        return;
+    }
+    gs_digest_hash_cell(core, tree, cell, ret_hash);
 }
 
-static int update_leaf(struct gs_core *core, struct gs_cell *cell) {
+static void update_leaf(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = core->digest;
     struct gs_digest_leaf leaf;
     gs_hash hash;
     (void)locate_leaf(&digest->tree, cell, &leaf);
-    int error = gs_digest_hash_cell(core, &digest->tree, cell, &hash);
-    if (error == 0) {
-        gs_digest_tree_set(&digest->tree, &leaf.path, cell->entry.key, &hash);
-        mark_clean(digest, cell);
-    }
-    return error;
+    gs_digest_hash_cell(core, &digest->tree, cell, &hash);
+    gs_digest_tree_set(&digest->tree, &leaf.path, cell->entry.key, &hash);
+    mark_clean(digest, cell);
 }
 
-int gs_digest_flush(struct gs_core *core) {
+void gs_digest_flush(struct gs_core *core) {
     struct gs_digest *digest = core->digest;
     take_restored(digest);
-    int error = 0;
-    while (error == 0 && digest->dirty_count > 0) {
-        error = update_leaf(core, digest->prompt.oldest != NULL ? digest->prompt.oldest : digest->deferred.oldest);
+    while (digest->dirty_count > 0) {
+        update_leaf(core, digest->prompt.oldest != NULL ? digest->prompt.oldest : digest->deferred.oldest);
     }
     digest->hurries = digest->cells_left = digest->parts_left = false;
-    return error;
 }
 
 bool gs_digest_prepare_flush(struct gs_core *core) {
@@ -318,25 +312,20 @@ struct tick_work {
 };
 
 /* Hashes cells of the queue until the backlog is down to `goal_kib` or the tick's budget is used up. */
-static int hash_queue(struct gs_core *core, struct gs_dirty_queue *queue, uint64_t goal_kib, struct tick_work *work) {
+static void hash_queue(struct gs_core *core, struct gs_dirty_queue *queue, uint64_t goal_kib, struct tick_work *work) {
     struct gs_digest *digest = core->digest;
     struct gs_cell *cell = queue->oldest;
     while (cell != NULL && digest->backlog_kib > goal_kib && work->kib < STEP_KIB) {
         struct gs_cell *next = cell->warm->dirty_newer;
         uint16_t share = 1; /* a cell that has to wait counts too, so that a hurry always ends */
-        int error = take_turn(core, cell, &work->part_bytes);
-        if (error == 0) {
+        if (take_turn(core, cell, &work->part_bytes) == 0) {
             share = cell->warm->dirty_kib;
-            error = update_leaf(core, cell);
+            update_leaf(core, cell);
             work->kib += gs_aggregate_has_parts(cell->aggregate) ? PROMPT_KIB_MAX : gs_digest_cost_kib(cell);
-        }
-        if (error != 0 && error != GS_EBUSY) {
-            return error;
         }
         digest->hurry_kib -= share < digest->hurry_kib ? share : digest->hurry_kib;
         cell = next;
     }
-    return 0;
 }
 
 int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
@@ -345,24 +334,24 @@ int gs_digest_tick(struct gs_core *core, struct gs_update *update) {
     struct tick_work work = {0};
     take_restored(digest);
     digest->parts_left = false;
-    int error = hash_queue(core, &digest->prompt, 0, &work);
-    error = error != 0 ? error : hash_queue(core, &digest->deferred, digest->hurries ? 0 : BACKLOG_KIB_MAX, &work);
+    hash_queue(core, &digest->prompt, 0, &work);
+    hash_queue(core, &digest->deferred, digest->hurries ? 0 : BACKLOG_KIB_MAX, &work);
     if (work.part_bytes > 0) {
         digest->parts_mono_ms = core->mono_ms + 1 + work.part_bytes / GS_PARTS_BYTES_A_MS;
     }
     digest->cells_left = digest->backlog_kib > BACKLOG_KIB_MAX && work.kib >= STEP_KIB;
     bool is_abandoned = digest->hurry_kib == 0 && core->mono_ms - digest->asked_mono_ms > ABANDONED_MS;
     digest->hurries = digest->hurries && digest->dirty_count > 0 && !is_abandoned;
-    return error;
+    return 0;
 }
 
-int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
+void gs_digest_refresh(struct gs_core *core, struct gs_cell *cell) {
     struct gs_digest *digest = core->digest;
     take_restored(digest);
     if (!gs_aggregate_has_fingerprint(cell->aggregate)) {
         gs_cell_looked(core, cell, &digest->large_mono_ms);
     }
-    return update_leaf(core, cell);
+    update_leaf(core, cell);
 }
 
 /* The first change that may belong to a batch beyond the cut; what came before lies within it. */

@@ -56,19 +56,19 @@ bool gs_digest_prepare_flush(struct gs_core *core);
 /* Makes the next ticks hash this cell, which has changed. */
 void gs_digest_expedite(struct gs_core *core, struct gs_cell *cell);
 /* Hashes all cells that have changed. */
-int gs_digest_flush(struct gs_core *core);
+void gs_digest_flush(struct gs_core *core);
 /* Hashes some of them, so that few are left when a tree is wanted; large ones by parts, or rarely (cells.h). */
 int gs_digest_tick(struct gs_core *core, struct gs_update *update);
 /* Hashes this one, which has changed. */
-int gs_digest_refresh(struct gs_core *core, struct gs_cell *cell);
+void gs_digest_refresh(struct gs_core *core, struct gs_cell *cell);
 /* Returns the hash of the cell's current state, which it computes only if the tree lacks it. */
-int gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash);
+void gs_digest_current_leaf(struct gs_core *core, struct gs_cell *cell, gs_hash *ret_hash);
 /* Hash of an aggregate as a leaf of a tree with this one's key and form; on any thread. */
 void gs_digest_leaf_of(const struct gs_digest_tree *tree, struct gs_slice name, const struct gs_aggregate *aggregate,
                        gs_hash *ret_hash);
 /* … of a cell that is in memory, by its parts. */
-int gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
-                        gs_hash *ret_hash);
+void gs_digest_hash_cell(struct gs_core *core, const struct gs_digest_tree *tree, struct gs_cell *cell,
+                         gs_hash *ret_hash);
 /* Adds the cell to digest.fingerprinted, unless it is there. */
 void gs_fingerprinted_add(struct gs_core *core, struct gs_cell *cell);
 
@@ -80,14 +80,14 @@ uint64_t gs_scrub_begin(struct gs_core *core);
 int gs_scrub_tick(struct gs_core *core, struct gs_update *update);
 uint64_t gs_scrub_deadline(const struct gs_core *core);
 /* Goes on with the pass. */
-int gs_scrub_step(struct gs_core *core);
+void gs_scrub_step(struct gs_core *core);
 bool gs_scrub_busy(const struct gs_core *core);
 
 /* The tree at core->log.stored, to be closed. GS_EBUSY: memory is ahead of what is stored, or too much is left to hash;
  * then gs_digest_stored or gs_digest_offer is going to hand one out. */
 int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree);
 /* A group is sealed: memory is what its heads say. */
-int gs_digest_sealed(struct gs_core *core);
+void gs_digest_sealed(struct gs_core *core);
 /* The flying group is stored, core->log.stored says what it says: those who wait for a tree get it. */
 int gs_digest_stored(struct gs_core *core, struct gs_update *update);
 /* The same at a tick, if no commit is under way. */

@@ -12,12 +12,9 @@
 #include "node/core/snapshot/giving.h"
 #include "node/core/waits/waits.h"
 
-static int take_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
-    const int error = gs_digest_flush(core);
-    if (error == 0) {
-        gs_digest_tree_share(ret_tree, &core->digest->tree);
-    }
-    return error;
+static void take_tree(struct gs_core *core, struct gs_digest_tree *ret_tree) {
+    gs_digest_flush(core);
+    gs_digest_tree_share(ret_tree, &core->digest->tree);
 }
 
 int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree) {
@@ -25,22 +22,20 @@ int gs_digest_take(struct gs_core *core, struct gs_digest_tree *ret_tree) {
         core->digest->wanted = true;
         return GS_EBUSY;
     }
-    return take_tree(core, ret_tree);
+    take_tree(core, ret_tree);
+    return 0;
 }
 
-int gs_digest_sealed(struct gs_core *core) {
+void gs_digest_sealed(struct gs_core *core) {
     struct gs_digest *digest = core->digest;
     if (!digest->wanted || !gs_digest_prepare_flush(core)) {
-        return 0;
+        return;
     }
     gs_digest_tree_close(&digest->sealed);
-    int error = take_tree(core, &digest->sealed);
-    if (error == 0) {
-        gs_givings_sealed(core, &digest->sealed);
-        digest->wanted = false;
-        digest->taken = true;
-    }
-    return error;
+    take_tree(core, &digest->sealed);
+    gs_givings_sealed(core, &digest->sealed);
+    digest->wanted = false;
+    digest->taken = true;
 }
 
 static void respond(struct gs_core *core, struct gs_command *command, const struct gs_digest_tree *tree,
@@ -61,15 +56,9 @@ static void respond(struct gs_core *core, struct gs_command *command, const stru
 void gs_digest_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_DIGEST);
     struct gs_digest_tree tree;
-    int error = gs_digest_take(core, &tree);
-    if (error == 0) {
+    if (gs_digest_take(core, &tree) == 0) {
         respond(core, command, &tree, update);
         gs_digest_tree_close(&tree);
-        return;
-    }
-    if (error != GS_EBUSY) {
-        command->error = error;
-        gs_update_answer(update, command);
         return;
     }
     gs_gate_wait(command, GS_WAIT_DIGEST, UINT64_MAX);

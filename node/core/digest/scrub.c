@@ -52,27 +52,28 @@ static int check_cell(struct gs_core *core, struct gs_cell *cell, size_t *spent)
     gs_aggregate_doubt(cell->aggregate, core->digest->doubted != cell ? UINT32_MAX : 0);
     int error = gs_cell_refresh(core, cell, GS_PARTS_STEP_BYTES, spent);
     core->digest->doubted = error == GS_EBUSY ? cell : NULL;
-    error = error != 0 ? error : gs_digest_hash_cell(core, tree, cell, &hash);
-    if (error != 0 ||
-        (gs_digest_tree_find(tree, &path, &leaf) && memcmp(leaf.hash.bytes, hash.bytes, GS_HASH_SIZE) == 0)) {
+    if (error != 0) {
         return error;
+    }
+    gs_digest_hash_cell(core, tree, cell, &hash);
+    if (gs_digest_tree_find(tree, &path, &leaf) && memcmp(leaf.hash.bytes, hash.bytes, GS_HASH_SIZE) == 0) {
+        return 0;
     }
     gs_digest_tree_set(tree, &path, cell->entry.key, &hash);
     return 0;
 }
 
-int gs_scrub_step(struct gs_core *core) {
+void gs_scrub_step(struct gs_core *core) {
     struct gs_digest *digest = core->digest;
     if (!gs_scrub_busy(core)) {
-        return 0;
+        return;
     }
     size_t spent = 0;
     size_t bytes = 0;
     while (bytes < GS_STEP_BYTES && digest->scrub != NULL && digest->scrub->warm->changed <= digest->scrub_last) {
         struct gs_cell *cell = digest->scrub;
-        int error = check_cell(core, cell, &spent);
-        if (error != 0) {
-            return error == GS_EBUSY ? 0 : error;
+        if (check_cell(core, cell, &spent) == GS_EBUSY) {
+            return;
         }
         bytes += (size_t)gs_digest_cost_kib(cell) * 1024;
         digest->scrub = cell->warm->changed_newer;
@@ -82,7 +83,6 @@ int gs_scrub_step(struct gs_core *core) {
         digest->scrub_last = 0;
         digest->scrub_passes++;
     }
-    return 0;
 }
 
 uint64_t gs_scrub_deadline(const struct gs_core *core) {

@@ -7,7 +7,7 @@
 
 struct gs_core;
 
-/* Does nothing if memory runs out, or in a cluster of one region. */
+/* Does nothing in a cluster of one region. */
 void gs_batch_cache_add(struct gs_core *core, const struct gs_head *applied);
 bool gs_batch_cache_has(const struct gs_core *core, const struct gs_head *batch);
 /* Frees all entries. The cache remains usable. */

@@ -472,12 +472,12 @@ static int consider(struct gs_core *core, struct gs_decision *decision, struct g
     return 0;
 }
 
-int gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, struct gs_slice bytes) {
+void gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, struct gs_slice bytes) {
     struct gs_decision *decision = gs_decision_find(core, of);
     struct gs_batch_head head;
     if (decision == NULL || decision->state != GS_DECISION_OPEN || decision->seq + 1 != seq || bytes.length == 0 ||
         parse(bytes, &head) != 0 || !gs_origin_equal(&head.origin, of)) {
-        return 0; /* asked again with the next tick */
+        return; /* asked again with the next tick */
     }
     if (head.first_seq != seq || memcmp(&head.prev_hash, point_hash(decision), sizeof head.prev_hash) != 0) {
         decision->state = GS_DECISION_UNFIT;
@@ -490,7 +490,6 @@ int gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, st
         const char *importer = importer_of(decision, &head.hash);
         memcpy(core->decisions->cut.importer, importer, strlen(importer) + 1);
     }
-    return 0;
 }
 
 /* What has waited without moving may wait for batches that were taken out of every log: it is let go, and asked for

@@ -33,7 +33,7 @@ void gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct 
 /* Applies each open fork decision once the node can determine which branch its log contains. */
 int gs_decisions_tick(struct gs_core *core, struct gs_update *update);
 /* Handles a record that was read from the local log to find out which branch of the origin's fork this node has. */
-int gs_decision_read(struct gs_core *core, const gs_origin *origin, uint64_t seq, struct gs_slice record);
+void gs_decision_read(struct gs_core *core, const gs_origin *origin, uint64_t seq, struct gs_slice record);
 /* True if an operator's decision on a fork has not been applied yet. */
 bool gs_decisions_pending(const struct gs_core *core);
 /* True if a decided fork begins at its origin's first batch. The removal of such a branch can leave a log empty. */

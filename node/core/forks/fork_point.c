@@ -201,7 +201,7 @@ static int learn_branches(struct gs_core *core, struct gs_update *update) {
     return 0;
 }
 
-int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+void gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     struct gs_fork_read read = core->forks->log_read;
     struct gs_reader reader;
     struct gs_record record;
@@ -215,23 +215,23 @@ int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, s
     switch (read.reader) {
     case GS_FORK_READS_FOR_PEER:
         answer_peer(core, &read, bytes, update);
-        return 0;
+        break;
     case GS_FORK_READS_FOR_SEARCH:
         if (core->forks->search.active && gs_origin_equal(&core->forks->search.origin, &read.origin) &&
             core->forks->search.asked == read.seq && core->forks->search.theirs.length > 0) {
             compare(core, bytes, update);
         }
-        return 0;
+        break;
     case GS_FORK_READS_FOR_BRANCH:
         note_branch(core, &read, bytes);
-        return 0;
+        break;
     case GS_FORK_READS_FOR_DECISION:
-        return gs_decision_read(core, &read.origin, read.seq, bytes);
+        gs_decision_read(core, &read.origin, read.seq, bytes);
+        break;
     case GS_FORK_READS_FOR_DEPENDENCY: /* gs_old_deps_read gets that result */
     case GS_FORK_READS_NOT:
         break;
     }
-    return 0;
 }
 
 /* A peer asks for our batch: read from the log, one at a time; who gets no answer asks again. */

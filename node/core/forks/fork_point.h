@@ -14,7 +14,7 @@ struct gs_peer_state;
  * progress or the event is not stored. */
 int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
                        gs_peer peer, struct gs_update *update);
-int gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
+void gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                   struct gs_update *update);
 int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,

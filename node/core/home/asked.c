@@ -78,12 +78,12 @@ static void note_question(const struct gs_core *core, struct gs_home_wanted *wan
     ask->after_seq = after_seq > ask->after_seq ? after_seq : ask->after_seq;
 }
 
-int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question) {
+void gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question) {
     const struct gs_origin_state *asker = gs_registry_find(core, &question->asker);
     bool known =
         asker != NULL && gs_registry_is_present(core, asker) && memcmp(&asker->key, &peer->key, sizeof peer->key) == 0;
     if (!known || (gs_home_step_of(core, question->type) != GS_HOME_OWNED && !gs_follow_covers(core, question->type))) {
-        return 0;
+        return;
     }
     if (question->since_ms > core->homes->latest_since_ms &&
         question->since_ms <= core->now_ms + core->config.max_skew_ms) {
@@ -97,7 +97,6 @@ int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const 
         note_question(core, wanted, question, gs_relay_sent_after(peer, &question->asker));
         gs_home_make_due(&core->homes->asked, wanted);
     }
-    return 0;
 }
 
 /* A fulfilled request may still be in use, so it is only marked as expired here and freed by the next pass. */

@@ -249,7 +249,7 @@ void gs_home_show_replayed(const struct gs_core *core, const struct gs_write *wr
 void gs_home_command(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 
 /* asked.c records other regions' requests for homes. */
-int gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
+void gs_home_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_home_question *question);
 /* Schedules a new check of the peers' requests for an aggregate's home, after that home has changed. `given_to` is the
  * origin to which the home was transferred or declined, or NULL. That origin's request ends. */
 void gs_home_changed(struct gs_core *core, struct gs_slice type, struct gs_slice id, const gs_origin *given_to);

@@ -139,17 +139,17 @@ void gs_stored_fields_free(struct gs_index_version *fields) {
     }
 }
 
-static int settle(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules) {
+static void settle(void *context, struct gs_slice type, const struct gs_rules *rules) {
+    struct gs_core *core = context;
     struct gs_type_index *all = gs_type_index_find(core, type);
     if (!wants_index(rules) || (all != NULL && is_as(all->next != NULL ? all->next : all->ready, rules))) {
-        return 0;
+        return;
     }
     all = all != NULL ? all : add_type(core, type);
     gs_index_version_retire(core, all->next);
     all->next = is_as(all->ready, rules) ? NULL : make_version(rules);
     all->at_length = 0;
     all->is_lacking = all->has_no_room = false;
-    return 0;
 }
 
 /* Drops the indexes of types whose schema was deleted or has no indexed field. */
@@ -278,20 +278,19 @@ static void enforce_memory_limit(struct gs_core *core) {
     }
 }
 
-int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
+void gs_indexes_step(struct gs_core *core, struct gs_update *update) {
     struct gs_indexes *indexes = core->indexes;
-    int error = 0;
     if (indexes->look) {
         indexes->look = false;
         indexes->touched = NULL;
         indexes->next_mono_ms = 0; /* a small index is then ready within this step */
         drop_unwanted(core);
-        error = gs_rules_visit(core, settle);
+        gs_rules_visit_readable(core, settle, core);
     }
     enforce_memory_limit(core);
     gs_searches_resume(core, update);
-    if (error != 0 || core->mono_ms < indexes->next_mono_ms) {
-        return error;
+    if (core->mono_ms < indexes->next_mono_ms) {
+        return;
     }
     struct gs_index_version *old = indexes->old;
     struct gs_index_version *next = old != NULL ? old->next : NULL;
@@ -307,7 +306,6 @@ int gs_indexes_step(struct gs_core *core, struct gs_update *update) {
     } else {
         build(core);
     }
-    return 0;
 }
 
 static bool is_busy(const struct gs_indexes *indexes) {

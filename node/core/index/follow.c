@@ -259,8 +259,8 @@ static void follow(struct gs_core *core, struct gs_slice type, struct gs_slice i
 }
 
 void gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                       const struct gs_aggregate *aggregate, bool is_volatile) {
-    follow(core, type, id, aggregate, NULL, is_volatile);
+                       const struct gs_aggregate *aggregate) {
+    follow(core, type, id, aggregate, NULL, true);
 }
 
 void gs_indexes_follow_delta(struct gs_core *core, struct gs_slice type, struct gs_slice id,

@@ -29,10 +29,10 @@ enum {
 struct gs_index_version;
 struct gs_index_search;
 
-/* Updates the indexes for a new or changed aggregate, or a deleted one if `aggregate` is NULL. */
+/* Updates the indexes for a new or changed volatile aggregate, or a deleted one if `aggregate` is NULL. */
 void gs_indexes_follow(struct gs_core *core, struct gs_slice type, struct gs_slice id,
-                       const struct gs_aggregate *aggregate, bool is_volatile);
-/* Records the number of the commit with the change that gs_indexes_follow has just indexed. Queries on that index
+                       const struct gs_aggregate *aggregate);
+/* Records the number of the commit with the change that gs_indexes_follow_delta has just indexed. Queries on that index
  * respond only after this commit is stored. */
 void gs_indexes_touch(struct gs_core *core, uint64_t group);
 /* Indexes an evicted aggregate whose state has been loaded back into memory. */
@@ -40,7 +40,7 @@ void gs_indexes_loaded(struct gs_core *core, struct gs_cell *cell);
 /* Indexes an evicted aggregate from its `state`, which was read only to build an index. The aggregate stays evicted. */
 void gs_indexes_pass(struct gs_core *core, struct gs_cell *cell, const struct gs_aggregate *state);
 /* Continues the background work of the indexes in each step. */
-int gs_indexes_step(struct gs_core *core, struct gs_update *update);
+void gs_indexes_step(struct gs_core *core, struct gs_update *update);
 uint64_t gs_indexes_deadline(const struct gs_core *core);
 
 /* Runs a GS_COMMAND_LIST that has a filter or a sort order, and therefore needs an index. */

@@ -379,29 +379,24 @@ static struct gs_job *find_job(struct gs_core *core, struct gs_slice id) {
     return NULL;
 }
 
-static int cancel(struct gs_core *core, struct gs_job *job, struct gs_update *update) {
-    int error = 0;
+static void cancel(struct gs_core *core, struct gs_job *job, struct gs_update *update) {
     if (!is_active(job)) {
-        return 0;
+        return;
     }
-    for (uint32_t i = 0; error == 0 && i < job->peer_count; i++) {
+    for (uint32_t i = 0; i < job->peer_count; i++) {
         struct gs_sync_peer *peer = &job->peers[i];
         if (peer->status == GS_SYNC_QUEUED || peer->status == GS_SYNC_RUNNING) {
-            error = gs_verify_cancel(core, &peer->found, update);
-            error = error != 0 ? error : gs_verify_cancel(core, &peer->recheck, update);
+            gs_verify_cancel(core, &peer->found, update);
+            gs_verify_cancel(core, &peer->recheck, update);
             peer->status = GS_SYNC_CANCELLED;
             peer->ended_mono_ms = core->mono_ms;
             peer->stage = GS_SYNC_OVER;
         }
     }
-    if (error != 0) {
-        return error;
-    }
     core->jobs->active--;
     settle(core, job);
     job->status = GS_SYNC_CANCELLED;
     close_job(core, job);
-    return 0;
 }
 
 /* Copies the documents of `count` jobs into the result, the last job first. */
@@ -435,7 +430,11 @@ void gs_jobs_command(struct gs_core *core, struct gs_command *command, struct gs
         error = start_job(core, request, false, &job, &result->bad_region);
     } else {
         job = find_job(core, request->id);
-        error = job == NULL ? GS_ENOTFOUND : request->ask == GS_SYNC_CANCEL ? cancel(core, job, update) : 0;
+        if (job == NULL) {
+            error = GS_ENOTFOUND;
+        } else if (request->ask == GS_SYNC_CANCEL) {
+            cancel(core, job, update);
+        }
     }
     if (error == 0) {
         memcpy(result->id, job->id, sizeof result->id);

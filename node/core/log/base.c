@@ -82,15 +82,15 @@ int gs_base_check_root(struct gs_core *core) {
     if (core->keep->is_inherited) {
         return 0; /* the root includes foreign aggregates, so the shell verifies it with a core of that scope */
     }
-    int error = gs_digest_flush(core);
-    if (error == 0 && gs_redo_count(core) > 0) {
+    gs_digest_flush(core);
+    if (gs_redo_count(core) > 0) {
         gs_redo_verify_root_later(core);
         return 0;
     }
-    if (error != 0 || is_attested(core, gs_digest_flushed_tree(core))) {
-        return error;
+    if (is_attested(core, gs_digest_flushed_tree(core))) {
+        return 0;
     }
-    error = gs_whole_tree(core, &whole);
+    int error = gs_whole_tree(core, &whole);
     if (error != 0) {
         return error;
     }

@@ -31,13 +31,11 @@ int gs_group_seal(struct gs_core *core, struct gs_update *update) {
     struct gs_group *group = &core->log.open;
     gs_vouch_seal(core);
     int error = core->log.writer.count > 0 ? gs_group_seal_own(core, group) : 0;
-    if (error == 0) {
-        gs_vector_copy(&group->heads, &core->origins.applied);
-        error = gs_digest_sealed(core);
-    }
     if (error != 0) {
         return error;
     }
+    gs_vector_copy(&group->heads, &core->origins.applied);
+    gs_digest_sealed(core);
     struct gs_commit *commit = &update->commit;
     commit->number = group->number;
     commit->count = group->record_count;

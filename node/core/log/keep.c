@@ -160,7 +160,7 @@ static void name_state(struct gs_keep *keep, const struct gs_cell *cell, uint64_
     };
 }
 
-static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell *cell, size_t *bytes) {
+static void add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell *cell, size_t *bytes) {
     struct gs_keep_state *state = &keep->states[keep->count];
     name_state(keep, cell, core->log.position, state);
     keep->count++;
@@ -170,10 +170,7 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     /* The last size saves growing the buffer step by step. */
     (void)gs_buffer_reserve(&state->state, cell->warm->kept_bytes + cell->warm->kept_bytes / 16);
     state->state.length = 0;
-    int error = gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
-    if (error != 0) {
-        return error;
-    }
+    (void)gs_cell_refresh(core, cell, SIZE_MAX, &(size_t){0});
     gs_aggregate_encode_parts(cell->aggregate, &state->state);
     *bytes += state->state.length;
     if (cell->kept_position > 0) {
@@ -196,15 +193,12 @@ static int add_state(struct gs_core *core, struct gs_keep *keep, struct gs_cell 
     } else if (gs_aggregate_bytes(cell->aggregate) >= GS_LARGE_BYTES) { /* its bytes were only copied */
         core->keep->next_large_mono_ms = core->mono_ms + state->state.length / GS_LARGE_BYTES_A_MS;
     }
-    error = gs_cold_mark(core, cell, &state->marks);
-    if (error == 0) {
-        gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
-    }
+    gs_cold_mark(core, cell, &state->marks);
+    gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
     struct gs_slice type;
     if (gs_home_names(gs_cell_type(cell), &type) && gs_loan_lender(core, type, gs_cell_id(cell)) != NULL) {
         state->marks.known = false; /* only the state of a home record shows its loan, so a start must read it */
     }
-    return error;
 }
 
 /* How many changes the core has applied since the cell's first change that is in no checkpoint. */
@@ -215,46 +209,42 @@ static uint64_t age_of(const struct gs_core *core, const struct gs_cell *cell) {
 /* Adds the changed aggregates whose names are in the same block of the order as the cell's, even if they are not due.
  * The store sorts states by name, so they share pages, and writing a page costs more than writing a state. Young
  * neighbors are skipped, so that a block that does not fit into one checkpoint is continued instead of repeated. */
-static int add_neighbors(struct gs_core *core, struct gs_keep *keep, const struct gs_cell *cell, uint32_t most,
-                         size_t *bytes) {
+static void add_neighbors(struct gs_core *core, struct gs_keep *keep, const struct gs_cell *cell, uint32_t most,
+                          size_t *bytes) {
     const struct gs_order *order = &core->cells.listed;
     const uint64_t age = age_of(core, cell);
     /* Under memory pressure, the oldest changes come first, because their states are the next to be evicted. */
     if (!cell->listed || gs_cold_is_under_pressure(core) || age < order->count / NEIGHBOR_DENSITY ||
         gs_aggregate_bytes(cell->aggregate) >= NEIGHBOR_BYTES) {
-        return 0;
+        return;
     }
     struct gs_order_place place;
     struct gs_table_entry *entry = gs_order_from(order, cell->entry.key, &place);
     while (entry != NULL && place.index > 0) {
         entry = gs_order_previous(order, &place);
     }
-    int error = 0;
     for (const uint32_t block = place.block;
-         error == 0 && entry != NULL && place.block == block && keep->count < most && *bytes < bytes_at_once(core);
+         entry != NULL && place.block == block && keep->count < most && *bytes < bytes_at_once(core);
          entry = gs_order_next(order, &place)) {
         struct gs_cell *neighbor = (struct gs_cell *)entry;
         if (neighbor->behind && age_of(core, neighbor) >= age / NEIGHBOR_AGE &&
             gs_aggregate_bytes(neighbor->aggregate) < NEIGHBOR_BYTES) {
-            error = add_state(core, keep, neighbor, bytes);
+            add_state(core, keep, neighbor, bytes);
         }
     }
-    return error;
 }
 
 /* Cells that do not fit stay in the list for the next checkpoint. */
-static int add_far(struct gs_core *core, struct gs_keep *keep, size_t *bytes) {
+static void add_far(struct gs_core *core, struct gs_keep *keep, size_t *bytes) {
     struct gs_cell **far = core->keep->far;
     uint32_t taken = 0;
-    int error = 0;
-    for (; error == 0 && taken < core->keep->far_count && *bytes < bytes_at_once(core); taken++) {
+    for (; taken < core->keep->far_count && *bytes < bytes_at_once(core); taken++) {
         if (far[taken]->behind && is_far(core, far[taken])) {
-            error = add_state(core, keep, far[taken], bytes);
+            add_state(core, keep, far[taken], bytes);
         }
     }
     core->keep->far_count -= taken;
     memmove(far, far + taken, core->keep->far_count * sizeof(struct gs_cell *));
-    return error;
 }
 
 /* Returns how many times as frequent full checkpoints are. Players who began to play together become due together, and
@@ -273,20 +263,22 @@ static uint64_t speed_of_full(const struct gs_core *core) {
 }
 
 /* `ret_speed`: how many times sooner than usual the next checkpoint may follow. */
-static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most, uint64_t *ret_speed) {
+static void add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most, uint64_t *ret_speed) {
     size_t bytes = 0;
     uint32_t neighbors = 0;
-    int error = add_far(core, keep, &bytes);
-    while (error == 0 && gs_erasures_need_checkpoint(core) && keep->count < most) {
+    add_far(core, keep, &bytes);
+    while (gs_erasures_need_checkpoint(core) && keep->count < most) {
         struct gs_cell *cell = gs_erasures_take_for_checkpoint(core);
-        error = cell->behind ? add_state(core, keep, cell, &bytes) : 0;
+        if (cell->behind) {
+            add_state(core, keep, cell, &bytes);
+        }
     }
     const uint64_t ahead_ms = core->config.keep.behind_ms > AHEAD_MS ? AHEAD_MS : 0;
-    while (error == 0 && is_late(core, ahead_ms) && keep->count < most && bytes < bytes_at_once(core)) {
+    while (is_late(core, ahead_ms) && keep->count < most && bytes < bytes_at_once(core)) {
         struct gs_cell *cell = first_behind(core);
-        error = add_state(core, keep, cell, &bytes);
+        add_state(core, keep, cell, &bytes);
         const uint32_t count = keep->count;
-        error = error == 0 ? add_neighbors(core, keep, cell, most, &bytes) : error;
+        add_neighbors(core, keep, cell, most, &bytes);
         neighbors += keep->count - count;
     }
     /* Nothing leaves memory before it is kept: that is worth more of the store's time. Neighbors are cheap to write,
@@ -295,29 +287,24 @@ static int add_states(struct gs_core *core, struct gs_keep *keep, uint32_t most,
     if (bytes > 0 && bytes >= bytes_at_once(core)) { /* a large state that overshoots the limit gets a longer pause */
         *ret_speed *= (speed_of_full(core) * bytes_at_once(core) + bytes - 1) / bytes;
     }
-    return error;
 }
 
 /* A renewal is not repeated if its checkpoint fails. The next start then loads that state for its index. */
-static int add_renewed_marks(struct gs_core *core, struct gs_keep *keep) {
+static void add_renewed_marks(struct gs_core *core, struct gs_keep *keep) {
     const uint32_t count = core->keep->renewed_count < GS_KEEP_STATES ? core->keep->renewed_count : GS_KEEP_STATES;
     keep->renewed = count > 0 ? gs_arena_alloc(&keep->arena, count * sizeof *keep->renewed) : NULL;
-    int error = 0;
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         struct gs_cell *cell = core->keep->renewed[--core->keep->renewed_count];
         struct gs_keep_state *state = &keep->renewed[keep->renewed_count];
         if (cell->behind || !cell->listed) {
             continue;
         }
         name_state(keep, cell, cell->kept_position, state);
-        error = gs_cold_mark(core, cell, &state->marks);
-        if (error == 0) {
-            gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
-        }
+        gs_cold_mark(core, cell, &state->marks);
+        gs_stored_values_encode(core, cell, &keep->arena, &state->marks.indexed);
         memcpy(state->hash, cell->kept_hash, sizeof state->hash);
         keep->renewed_count += state->marks.indexed.length > 0 ? 1 : 0;
     }
-    return error;
 }
 
 void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell) {
@@ -388,19 +375,19 @@ int gs_keep_consider(struct gs_core *core, struct gs_update *update) {
     uint32_t most = states_at_once(core);
     uint64_t speed = 1;
     keep->states = gs_arena_alloc(&keep->arena, most * sizeof *keep->states);
-    int error = add_states(core, keep, most, &speed);
-    error = error != 0 ? error : add_renewed_marks(core, keep);
+    add_states(core, keep, most, &speed);
+    add_renewed_marks(core, keep);
     core->keep->stored_group = core->log.open.number - 1;
     core->keep->changed_bytes = 0;
     keep->position = core->log.position;
     keep->low =
         core->keep->behind_oldest != NULL ? core->keep->behind_oldest->warm->behind_position : core->log.position;
     const struct gs_digest_tree *attested = gs_base_matters(core) ? gs_digest_flushed_tree(core) : NULL;
-    error = error == 0 && attested != NULL ? gs_digest_flush(core) : error;
-    if (error == 0) {
-        gs_checkpoint_write(core, attested, keep);
-        error = gs_rewinding_add(core, keep, attested != NULL);
+    if (attested != NULL) {
+        gs_digest_flush(core);
     }
+    gs_checkpoint_write(core, attested, keep);
+    int error = gs_rewinding_add(core, keep, attested != NULL);
     if (error != 0) {
         gs_keep_free(keep);
         return error;
@@ -429,13 +416,8 @@ int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep) {
     core->keep->undo = (struct gs_keep_undo){.idempotency = core->keep->idempotency, .ledger = core->keep->ledger};
     keep->states = gs_arena_alloc(&keep->arena, GS_KEEP_STATES * sizeof *keep->states);
     size_t bytes = 0;
-    int error = 0;
-    while (error == 0 && core->keep->behind_oldest != NULL && keep->count < GS_KEEP_STATES && bytes < RECOVERY_BYTES) {
-        error = add_state(core, keep, core->keep->behind_oldest, &bytes);
-    }
-    if (error != 0) {
-        gs_keep_free(keep);
-        return error;
+    while (core->keep->behind_oldest != NULL && keep->count < GS_KEEP_STATES && bytes < RECOVERY_BYTES) {
+        add_state(core, keep, core->keep->behind_oldest, &bytes);
     }
     core->keep->under_way = true;
     gs_cold_note_checkpoint_begun(core);

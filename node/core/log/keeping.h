@@ -58,7 +58,7 @@ void gs_keep_note_far(struct gs_core *core, struct gs_cell *cell);
  * commit. */
 int gs_keep_consider(struct gs_core *core, struct gs_update *update);
 /* For a core that is recovering: returns some of the states whose unsaved changes are oldest, without a checkpoint. The
- * caller stores and frees them, and calls gs_keep_done. Returns 0, GS_ENOTFOUND if there are none, or GS_ENOMEM. */
+ * caller stores and frees them, and calls gs_keep_done. Returns 0, or GS_ENOTFOUND if there are none. */
 int gs_keep_take_states(struct gs_core *core, struct gs_keep **ret_keep);
 /* Handles the store's result for the checkpoint. */
 void gs_keep_done(struct gs_core *core, int error);

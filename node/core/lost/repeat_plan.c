@@ -109,7 +109,7 @@ static bool share_aggregate(const struct gs_event *a, const struct gs_event *b) 
     return share;
 }
 
-/* The notes of a list can arrive in any order, so this searches all of them. It is also true when out of memory. */
+/* The notes of a list can arrive in any order, so this searches all of them. It is also true for an unreadable one. */
 static bool precedes_lost_rollback(const struct gs_import *import, const struct gs_event *event) {
     bool precedes = false;
     for (uint32_t i = 0; !precedes && import->has_rollbacks && i < import->item_count; i++) {

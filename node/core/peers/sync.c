@@ -419,7 +419,8 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
         gs_elsewhere_message(core, peer, &message->ask.stored, update);
         return 0;
     case GS_MESSAGE_HOME:
-        return gs_home_asked(core, peer, &message->ask.home);
+        gs_home_asked(core, peer, &message->ask.home);
+        return 0;
     case GS_MESSAGE_DECLINED:
         gs_laggard_note_declined(core, &message->ask.home);
         break;
@@ -552,7 +553,8 @@ int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, st
             gs_old_deps_read(core, event);
             return gs_causal_drain(core);
         }
-        return gs_fork_read_done(core, event, update);
+        gs_fork_read_done(core, event, update);
+        return 0;
     }
     if (event->log_read.peer == GS_DISMISSAL_READ) {
         return gs_dismissal_log_read(core, event);

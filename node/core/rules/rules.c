@@ -225,16 +225,6 @@ void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visi
     }
 }
 
-int gs_rules_visit(struct gs_core *core, gs_rules_fn visit) {
-    int result = 0;
-    for (const struct gs_table_entry *it = gs_table_next(&core->rules->types, NULL); it != NULL && result == 0;
-         it = gs_table_next(&core->rules->types, it)) {
-        const struct page *page = (const struct page *)it;
-        result = page->readable ? visit(core, it->key, &page->rules) : 0;
-    }
-    return result;
-}
-
 static void free_page(struct gs_core *core, struct page *page) {
     gs_check_free(core, page->rules.script);
     gs_arena_close(&page->arena);

@@ -65,9 +65,6 @@ const struct gs_rules *gs_rules_find(const struct gs_core *core, struct gs_slice
 /* Calls `visit` for each type whose schema this version can read, in no order. */
 typedef void (*gs_rules_reader_fn)(void *context, struct gs_slice type, const struct gs_rules *rules);
 void gs_rules_visit_readable(const struct gs_core *core, gs_rules_reader_fn visit, void *context);
-/* Calls `visit` for each type that has rules, in no order; stops at the first non-zero result and returns it. */
-typedef int (*gs_rules_fn)(struct gs_core *core, struct gs_slice type, const struct gs_rules *rules);
-int gs_rules_visit(struct gs_core *core, gs_rules_fn visit);
 /* Call after each change of an aggregate. If the aggregate holds a type's schema, this reloads that type's rules. */
 void gs_rules_follow(struct gs_core *core, const struct gs_cell *cell);
 /* Records the delta's counter increases if the aggregate's type has a `maxGain` rule. Call for each applied delta. */

@@ -119,11 +119,9 @@ static int lies(struct gs_core *core, const char *what, struct gs_update *update
         bootstrap->avoided[bootstrap->avoided_count++] = bootstrap->key;
     }
     core->stats.snapshots_refused++;
-    int error = fail(core, what, 0);
-    if (error == 0) {
-        gs_update_drop(update, link);
-    }
-    return error;
+    (void)fail(core, what, 0);
+    gs_update_drop(update, link);
+    return 0;
 }
 
 static void ask(struct gs_core *core, struct gs_snapshot *question, struct gs_update *update) {
@@ -223,7 +221,6 @@ static int take_chunk(struct gs_core *core, const struct gs_snapshot *answer, st
         return fail(core, "the peer's responses are out of order", 0);
     }
     if (error == 0) {
-        bootstrap->chunks++;
         core->stats.snapshot_chunks++;
         bootstrap->staged_bytes += stage.length;
         gs_update_stage(update, &stage);
@@ -332,11 +329,8 @@ int gs_bootstrap_answer(struct gs_core *core, struct gs_peer_state *peer, struct
                     : lies(core, "the peer's idempotency keys are malformed", update);
     } else if (answer->op == GS_SNAPSHOT_CORE) {
         error = bootstrap->in_parts ? take_leaf_part(core, answer, update) : take_part(core, answer, update);
-    } else {
-        error = gs_bootstrap_take_nodes(bootstrap, answer);
-        error = error == GS_EFORMAT
-                    ? lies(core, "the peer's Merkle tree nodes do not match the signed root hash", update)
-                    : error;
+    } else if (gs_bootstrap_take_nodes(bootstrap, answer) != 0) {
+        error = lies(core, "the peer's Merkle tree nodes do not match the signed root hash", update);
     }
     if (error == 0 && bootstrap->ahead_count > 0 && !bootstrap->asked) { /* its answer comes next */
         bootstrap->asked = true;

@@ -52,14 +52,14 @@ static int note_name(void *context, const struct gs_digest_leaf *leaf) {
 }
 
 /* What the stage has below a prefix where there is nothing, or something else: taken out, also on the disk. */
-static int clear_below(struct gs_bootstrap *bootstrap, const struct gs_digest_prefix *prefix,
-                       const struct gs_digest_tree *keep, struct gs_buffer *stage, uint32_t *ret_count) {
+static void clear_below(struct gs_bootstrap *bootstrap, const struct gs_digest_prefix *prefix,
+                        const struct gs_digest_tree *keep, struct gs_buffer *stage, uint32_t *ret_count) {
     struct gs_buffer names = {0};
-    int error = gs_digest_tree_visit(&bootstrap->staged.tree, prefix, note_name, &names);
+    (void)gs_digest_tree_visit(&bootstrap->staged.tree, prefix, note_name, &names);
     struct gs_reader reader;
     gs_reader_init(&reader, names.bytes, names.length);
     reader.nodes_left = UINT32_MAX;
-    while (error == 0 && reader.error == 0 && reader.at < reader.end) {
+    while (reader.error == 0 && reader.at < reader.end) {
         struct gs_slice name = gs_read_bin(&reader, GS_CORE_NAME_MAX);
         gs_digest_path path = gs_digest_path_of(bootstrap->staged.tree.key, name);
         struct gs_digest_leaf found;
@@ -71,7 +71,6 @@ static int clear_below(struct gs_bootstrap *bootstrap, const struct gs_digest_pr
         (*ret_count)++;
     }
     gs_buffer_close(&names);
-    return error;
 }
 
 int gs_bootstrap_take_nodes(struct gs_bootstrap *bootstrap, const struct gs_snapshot *nodes) {
@@ -183,20 +182,19 @@ static int read_leaves(const struct gs_core *core, struct gs_slice body, const s
 }
 
 /* The chunk's leaves as they came, and then the removals. */
-static int write_stage(struct gs_bootstrap *bootstrap, const struct gs_digest_prefix *prefix,
-                       const struct gs_digest_tree *tree, struct gs_slice body, uint32_t count,
-                       struct gs_buffer *ret_stage) {
+static void write_stage(struct gs_bootstrap *bootstrap, const struct gs_digest_prefix *prefix,
+                        const struct gs_digest_tree *tree, struct gs_slice body, uint32_t count,
+                        struct gs_buffer *ret_stage) {
     struct gs_buffer removed = {0};
     struct gs_reader reader;
     uint32_t removals = 0;
-    int error = clear_below(bootstrap, prefix, tree, &removed, &removals);
+    clear_below(bootstrap, prefix, tree, &removed, &removals);
     gs_reader_init(&reader, body.bytes, body.length);
     (void)gs_read_array(&reader, UINT32_MAX);
     gs_write_array(ret_stage, 4 * (count + removals));
     gs_buffer_append(ret_stage, reader.at, (size_t)(reader.end - reader.at));
     gs_buffer_append(ret_stage, removed.bytes, removed.length);
     gs_buffer_close(&removed);
-    return error;
 }
 
 int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chunk, struct gs_buffer *ret_stage) {
@@ -214,8 +212,8 @@ int gs_bootstrap_take_chunk(struct gs_core *core, const struct gs_snapshot *chun
             entry.count == node->count && count == node->count && memcmp(&entry.hash, &node->hash, GS_HASH_SIZE) == 0;
         error = fits ? 0 : GS_EFORMAT;
     }
-    error = error == 0 ? write_stage(bootstrap, &node->prefix, &fresh.tree, chunk->body, count, ret_stage) : error;
     if (error == 0) {
+        write_stage(bootstrap, &node->prefix, &fresh.tree, chunk->body, count, ret_stage);
         error = gs_staged_merge(&bootstrap->staged, &fresh);
         bootstrap->done_leaves += node->count;
         bootstrap->staged_leaves += count;

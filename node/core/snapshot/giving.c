@@ -269,8 +269,8 @@ static int answer_want(struct gs_core *core, struct gs_comparison *c, const stru
     drop_leaves(giving);
     giving->prefix = *question->prefixes;
     c->answering = true;
-    int error = gs_digest_tree_visit(&c->tree, &prefix, note_leaf, giving);
-    error = error == 1 ? 0 : error;
+    (void)gs_digest_tree_visit(&c->tree, &prefix, note_leaf, giving);
+    int error = 0;
     for (uint32_t i = 0; error == 0 && !giving->too_large && i < giving->leaf_count; i++) {
         error = fill(core, c, i, update);
     }

@@ -57,8 +57,8 @@ struct gs_bootstrap {
     gs_public_key avoided[GS_BOOTSTRAP_AVOIDED]; /* the members that have sent wrong data */
     uint32_t avoided_count;
     uint32_t failures, best_percent; /* the failed attempts since one got further than all before, and how far it got */
-    /* The finished leaves of the current snapshot's hash tree, and the totals of received bytes and chunks. */
-    uint64_t done_leaves, bytes, chunks;
+    /* The finished leaves of the current snapshot's hash tree, and the total of received bytes. */
+    uint64_t done_leaves, bytes;
     uint64_t rate, began_mono_ms; /* `rate` is the limit in bytes per second, or 0 */
     char trouble[160];            /* the last error */
 };

@@ -88,13 +88,13 @@ static int summarize(const struct gs_core *core, const struct gs_keep_state *sta
         return GS_EFORMAT;
     }
     cell->updated = state->updated;
-    error = gs_cold_mark_unattached(core, cell, marks);
+    gs_cold_mark_unattached(core, cell, marks);
     marks->known = marks->known && !gs_loan_is_recorded(cell); /* only the state shows a loan */
-    if (error == 0 && marks->exists) {
+    if (marks->exists) {
         extract_indexed(core, cell->aggregate, added);
     }
     gs_cell_free(cell);
-    return error == 0 ? 0 : GS_EFORMAT;
+    return 0;
 }
 
 static void compute_checksum(struct gs_slice state, uint8_t ret_checksum[16]) {

@@ -131,7 +131,7 @@ void gs_cell_recount(struct gs_core *core, struct gs_cell *cell);
  * form in memory (packing.h). */
 void gs_cell_account(struct gs_core *core, struct gs_cell *cell);
 /* Updates the cached parts in which a large aggregate is hashed and encoded, and then the memory statistics. Adds the
- * encoded bytes to `*spent`, and stops when it reaches `most`. Returns 0, GS_EBUSY if work remains, or GS_ENOMEM. */
+ * encoded bytes to `*spent`, and stops when it reaches `most`. Returns 0, or GS_EBUSY if work remains. */
 int gs_cell_refresh(struct gs_core *core, struct gs_cell *cell, size_t most, size_t *spent);
 
 /* True if the aggregate is large and `due_mono_ms` has not come, so that background work on it must wait. */

@@ -166,10 +166,10 @@ void gs_erasure_report_removable(struct gs_update *update, struct gs_slice name)
 }
 
 /* A volatile aggregate is deleted under its present stamp. States of other regions are no longer accepted. */
-static int delete_volatile(struct gs_core *core, const struct gs_cell *erased, struct gs_update *update) {
+static void delete_volatile(struct gs_core *core, const struct gs_cell *erased, struct gs_update *update) {
     const struct gs_volatile_cell *cell = gs_volatile_find(core, gs_cell_type(erased), gs_cell_id(erased));
     if (cell == NULL || cell->aggregate == NULL) {
-        return 0;
+        return;
     }
     struct gs_volatile_state deleted = {
         .type = cell->type,
@@ -179,7 +179,7 @@ static int delete_volatile(struct gs_core *core, const struct gs_cell *erased, s
         .origin = cell->origin,
         .left_ms = cell->until_mono_ms > core->mono_ms ? (uint32_t)(cell->until_mono_ms - core->mono_ms) : 1,
         .from = cell->from};
-    return gs_volatile_put(core, &deleted, update);
+    gs_volatile_put(core, &deleted, update);
 }
 
 /* After a start, erasures that a fork decision has removed from the log are reported before they are written again. */
@@ -210,24 +210,22 @@ static void report_foreign(struct gs_core *core, struct gs_update *update) {
     }
 }
 
-int gs_erasures_step(struct gs_core *core, struct gs_update *update) {
+void gs_erasures_step(struct gs_core *core, struct gs_update *update) {
     struct gs_erasures *erasures = core->erasures;
     if (!erasures->has_started) {
         report_start(core, update);
     }
-    int error = 0;
     if (erasures->reported < erasures->all.count) {
         gs_ledger_erase(core);
     }
-    for (; error == 0 && erasures->reported < erasures->all.count; erasures->reported++) {
+    for (; erasures->reported < erasures->all.count; erasures->reported++) {
         const struct gs_cell *cell = erasures->all.cells[erasures->reported];
         report(&update->erased, &update->erased_count, &update->erased_capacity, cell->entry.key);
-        error = delete_volatile(core, cell, update);
+        delete_volatile(core, cell, update);
     }
-    if (error == 0 && core->config.is_successor) {
+    if (core->config.is_successor) {
         report_foreign(core, update);
     }
-    return error;
 }
 
 void gs_erasures_close(struct gs_core *core) {

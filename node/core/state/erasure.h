@@ -73,7 +73,7 @@ void gs_erasure_restore(struct gs_core *core, struct gs_cell *cell, const gs_has
 void gs_erasure_kept(struct gs_core *core, struct gs_cell *cell);
 /* Removes the conflict ledger's data and the volatile states of newly erased aggregates, and reports their names in
  * `update`. Runs at the end of each step of the core. */
-int gs_erasures_step(struct gs_core *core, struct gs_update *update);
+void gs_erasures_step(struct gs_core *core, struct gs_update *update);
 void gs_erasures_close(struct gs_core *core);
 
 /* Ends the holds that are no longer needed, oldest first, and reports their names in `update` (erasure_hold.c). */

@@ -139,7 +139,7 @@ static void report_readers(struct gs_core *core, const struct gs_volatile_cell *
     gs_readers_report(core, &readers, next);
 }
 
-int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update) {
+void gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
     uint64_t until_mono_ms = core->mono_ms + state->left_ms;
     struct gs_volatile_cell *cell = gs_volatile_find(core, state->type, state->id);
@@ -168,9 +168,8 @@ int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struc
         gs_volatile_send_soon(core);
     }
     list(all, cell, was_listed);
-    gs_indexes_follow(core, cell->type, cell->id, exists(cell) ? cell->aggregate : NULL, true);
+    gs_indexes_follow(core, cell->type, cell->id, exists(cell) ? cell->aggregate : NULL);
     unpublish(cell, update);
-    return 0;
 }
 
 /* Removes the first cell of the heap. Its name stays valid until the next step, because the update refers to it. */
@@ -230,10 +229,10 @@ static bool must_keep_removals(const struct gs_core *core, const struct gs_volat
            cell->removals.length > GS_VOLATILE_REMOVAL_SIZE && last_removal(cell) > gs_volatile_settled(core);
 }
 
-static int keep_removals(struct gs_core *core, struct gs_volatile_cell *cell, struct gs_update *update) {
+static void keep_removals(struct gs_core *core, struct gs_volatile_cell *cell, struct gs_update *update) {
     if (gs_volatile_has_expired(cell)) {
         cell->until_mono_ms = core->mono_ms + RECHECK_MS;
-        return 0;
+        return;
     }
     struct gs_buffer removals = cell->removals;
     struct gs_volatile_state expired = {.type = cell->type,
@@ -241,29 +240,26 @@ static int keep_removals(struct gs_core *core, struct gs_volatile_cell *cell, st
                                         .removals = gs_slice_make(removals.bytes, removals.length),
                                         .left_ms = RECHECK_MS};
     cell->removals = (struct gs_buffer){0};
-    const int error = gs_volatile_put(core, &expired, update);
+    gs_volatile_put(core, &expired, update);
     gs_buffer_close(&removals);
-    return error;
 }
 
-int gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
+void gs_volatile_expire(struct gs_core *core, struct gs_update *update) {
     struct gs_volatile *all = core->volatiles;
-    int error = 0;
     free_removed(all);
-    while (error == 0 && all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
+    while (all->cells.count > 0 && all->due[0]->due_mono_ms <= core->mono_ms) {
         struct gs_volatile_cell *cell = all->due[0];
         if (cell->until_mono_ms <= core->mono_ms && must_keep_removals(core, cell)) {
-            error = keep_removals(core, cell, update);
+            keep_removals(core, cell, update);
         } else if (cell->until_mono_ms <= core->mono_ms) {
             report_readers(core, cell, NULL);
-            gs_indexes_follow(core, cell->type, cell->id, NULL, true);
+            gs_indexes_follow(core, cell->type, cell->id, NULL);
             remove_first(all, update);
         } else {
             cell->due_mono_ms = cell->until_mono_ms;
             heap_sift_down(all, (uint32_t)all->cells.count, cell->place, cell);
         }
     }
-    return error;
 }
 
 void gs_volatile_age(struct gs_core *core, uint64_t ms) {

@@ -259,8 +259,8 @@ static void remove_players(struct merging *merging, struct roster *roster) {
     }
 }
 
-int gs_removals_merge(struct gs_core *core, const struct gs_volatile_state *winner,
-                      const struct gs_volatile_state *loser, struct gs_update *update) {
+void gs_removals_merge(struct gs_core *core, const struct gs_volatile_state *winner,
+                       const struct gs_volatile_state *loser, struct gs_update *update) {
     const struct gs_rules *rules = gs_rules_find(core, winner->type);
     struct merging merging = {.winner = winner, .loser = loser};
     struct roster roster = {};
@@ -293,9 +293,8 @@ int gs_removals_merge(struct gs_core *core, const struct gs_volatile_state *winn
                              nullptr) == 0) {
         (void)gs_volatile_apply_copy(core, &change, winner->aggregate, &delta, &merged);
     }
-    const int error = gs_volatile_put(core, &merged, update);
+    gs_volatile_put(core, &merged, update);
     gs_buffer_close(&list);
     gs_buffer_close(&merging.ops);
     gs_arena_close(&merging.arena);
-    return error;
 }

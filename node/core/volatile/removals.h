@@ -18,8 +18,8 @@ void gs_removals_record(const struct gs_core *core, const struct gs_volatile_cel
 /* True if two states of the type need a merge. `winning` and `losing` are their lists. */
 bool gs_removals_are_missing(const struct gs_core *core, struct gs_slice type, struct gs_slice winning,
                              struct gs_slice losing);
-/* Makes the merge of two such states current. It borrows both. Returns as gs_volatile_put. */
-int gs_removals_merge(struct gs_core *core, const struct gs_volatile_state *winner,
-                      const struct gs_volatile_state *loser, struct gs_update *update);
+/* Makes the merge of two such states current. It borrows both. */
+void gs_removals_merge(struct gs_core *core, const struct gs_volatile_state *winner,
+                       const struct gs_volatile_state *loser, struct gs_update *update);
 
 #endif

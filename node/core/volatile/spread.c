@@ -225,8 +225,8 @@ static bool needs_merge(const struct gs_core *core, const struct gs_volatile_ite
                                               : gs_removals_are_missing(core, item->type, own, item->removals);
 }
 
-/* Decodes and installs a received state, or its merge with `rival` unless that is NULL. Returns 0, GS_ENOMEM, or a
- * decoding error. */
+/* Decodes and installs a received state, or its merge with `rival` unless that is NULL. Returns 0 or a decoding
+ * error. */
 static int take(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_volatile_item *item,
                 const struct gs_volatile_cell *rival, struct gs_update *update) {
     struct gs_volatile_state state = {
@@ -242,8 +242,12 @@ static int take(struct gs_core *core, const struct gs_peer_state *peer, const st
     };
     int error =
         item->state.length > 0 ? gs_aggregate_decode(item->state.bytes, item->state.length, NULL, &state.aggregate) : 0;
-    if (error != 0 || rival == NULL) {
-        return error != 0 ? error : gs_volatile_put(core, &state, update);
+    if (error != 0) {
+        return error;
+    }
+    if (rival == NULL) {
+        gs_volatile_put(core, &state, update);
+        return 0;
     }
     const struct gs_volatile_state own = {
         .type = item->type,
@@ -255,10 +259,13 @@ static int take(struct gs_core *core, const struct gs_peer_state *peer, const st
         .removals = gs_slice_make(rival->removals.bytes, rival->removals.length),
         .left_ms = (uint32_t)(rival->until_mono_ms - core->mono_ms),
     };
-    error = gs_volatile_supersedes(item, rival) ? gs_removals_merge(core, &state, &own, update)
-                                                : gs_removals_merge(core, &own, &state, update);
+    if (gs_volatile_supersedes(item, rival)) {
+        gs_removals_merge(core, &state, &own, update);
+    } else {
+        gs_removals_merge(core, &own, &state, update);
+    }
     gs_aggregate_free(state.aggregate);
-    return error;
+    return 0;
 }
 
 void gs_volatile_peer_down(struct gs_core *core, const struct gs_peer_state *peer) {

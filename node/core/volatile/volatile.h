@@ -119,12 +119,12 @@ struct gs_volatile_state {
     uint32_t left_ms;
     uint64_t from;
 };
-/* Makes `state` the current state of its volatile aggregate. Takes ownership of `state->aggregate`, even on failure. */
-int gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update);
+/* Makes `state` the current state of its volatile aggregate. Takes ownership of `state->aggregate`. */
+void gs_volatile_put(struct gs_core *core, struct gs_volatile_state *state, struct gs_update *update);
 /* Treats the state as locally written, so that it is sent to all peers. */
 void gs_volatile_adopt(struct gs_core *core, struct gs_volatile_cell *cell);
 /* Removes the expired aggregates at the beginning of each step. */
-int gs_volatile_expire(struct gs_core *core, struct gs_update *update);
+void gs_volatile_expire(struct gs_core *core, struct gs_update *update);
 /* Returns a reference to a view (the rendered JSON and ETag) of a volatile aggregate, or NULL when a name is invalid.
  * `cell` is NULL for an unknown aggregate. */
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,

@@ -221,20 +221,17 @@ static bool has_room(const struct gs_core *core, const struct gs_command *comman
                                    (bytes <= GS_VOLATILE_BYTES_MAX * quarters / 4 || bytes == all->bytes));
 }
 
-/* 0 or a failure of the core. */
-static int put_all(struct gs_core *core, const struct gs_command *command, struct staging *staging,
-                   struct gs_update *update) {
-    int error = 0;
-    for (uint32_t i = 0; i < staging->count && error == 0; i++) {
+static void put_all(struct gs_core *core, const struct gs_command *command, struct staging *staging,
+                    struct gs_update *update) {
+    for (uint32_t i = 0; i < staging->count; i++) {
         struct gs_volatile_state *state = &staging->items[i].state;
         core->volatiles->clock = state->clock > core->volatiles->clock ? state->clock : core->volatiles->clock;
         struct gs_buffer removals = {0};
         gs_volatile_rank(core, command->player.length > 0, state, &removals);
-        error = gs_volatile_put(core, state, update);
+        gs_volatile_put(core, state, update);
         state->aggregate = NULL;
         gs_buffer_close(&removals);
     }
-    return error;
 }
 
 static int fill_result(struct gs_core *core, struct gs_command *command, uint32_t index) {
@@ -285,8 +282,8 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
         error = reject(result, GS_EOVERLOADED);
     }
     if (error == 0) {
-        failed = put_all(core, command, &staging, update);
-        failed = failed != 0 ? failed : fill_result(core, command, index);
+        put_all(core, command, &staging, update);
+        failed = fill_result(core, command, index);
     } else {
         report_current(core, command, index);
     }
@@ -308,7 +305,7 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
         error = reject(&command->result.write.items[0], GS_EOVERLOADED);
     }
     if (error == 0) {
-        failed = put_all(core, command, &staging, update);
+        put_all(core, command, &staging, update);
     }
     for (uint32_t i = 0; i < command->request.write.count && error == 0 && failed == 0; i++) {
         failed = fill_result(core, command, i);

@@ -91,25 +91,22 @@ static struct gs_confirmation *find_after(const struct gs_core *core, const stru
     return next != NULL ? OWNER(next, by_need) : NULL;
 }
 
-int gs_confirmations_retry(struct gs_core *core, bool has_news,
-                           int (*resume)(struct gs_core *, struct gs_command *, struct gs_update *),
-                           struct gs_update *update) {
+void gs_confirmations_retry(struct gs_core *core, bool has_news,
+                            void (*resume)(struct gs_core *, struct gs_command *, struct gs_update *),
+                            struct gs_update *update) {
     struct need_key cursor = {0};
     struct gs_confirmation *it = NULL;
-    int error = 0;
-    while (has_news && error == 0 && (it = find_after(core, &cursor)) != NULL) {
+    while (has_news && (it = find_after(core, &cursor)) != NULL) {
         cursor = it->need;
-        error = resume(core, take(core, it), update);
+        resume(core, take(core, it), update);
         if (it->command->wait.is_queued && it->awaits_event && memcmp(&cursor, &it->need, sizeof cursor) == 0) {
             put_number(cursor.seq, UINT64_MAX);
         }
     }
     while (gs_waits_count(core, GS_LINE_STORED) > 0 && (it = find_earliest(core)) != NULL &&
            (core->waits->shut || it->command->wait.deadline_mono_ms <= core->mono_ms)) {
-        const int failed = resume(core, take(core, it), update);
-        error = error != 0 ? error : failed;
+        resume(core, take(core, it), update);
     }
-    return error;
 }
 
 uint64_t gs_confirmations_deadline(const struct gs_core *core) {

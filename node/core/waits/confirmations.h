@@ -17,10 +17,10 @@ enum { GS_CONFIRMATIONS_BYTES_MAX = 256 * 1024 * 1024 };
 bool gs_confirmations_add(struct gs_core *core, struct gs_command *command, const struct gs_head *awaited,
                           struct gs_update *update);
 /* Passes to `resume` the writes whose retry is due and, if `has_news`, those that may have been confirmed. If the node
- * is stopping, it passes all of them. Returns the first error of `resume`. */
-int gs_confirmations_retry(struct gs_core *core, bool has_news,
-                           int (*resume)(struct gs_core *, struct gs_command *, struct gs_update *),
-                           struct gs_update *update);
+ * is stopping, it passes all of them. */
+void gs_confirmations_retry(struct gs_core *core, bool has_news,
+                            void (*resume)(struct gs_core *, struct gs_command *, struct gs_update *),
+                            struct gs_update *update);
 uint64_t gs_confirmations_deadline(const struct gs_core *core);
 void gs_confirmations_close(struct gs_core *core);
 

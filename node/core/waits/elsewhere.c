@@ -136,7 +136,7 @@ static void note_lacking_regions(const struct gs_core *core, struct gs_command *
 }
 
 /* Takes the command, and responds to it or makes it wait. */
-static int retry(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
+static void retry(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT(command->kind == GS_COMMAND_WRITE && command->request.write.stored_in > 1);
     uint32_t count = count_regions(core, &command->wait.needed);
     if (count < command->request.write.stored_in) {
@@ -148,7 +148,7 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
         if (needs_own) {
             gs_elsewhere_ask(core, update);
         }
-        return 0;
+        return;
     }
     if (count >= command->request.write.stored_in) {
         gs_peer_lease_check_response(core, command);
@@ -162,7 +162,6 @@ static int retry(struct gs_core *core, struct gs_command *command, struct gs_upd
                        (unsigned)command->request.write.stored_in);
     }
     gs_update_answer(update, command);
-    return 0;
 }
 
 void gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
@@ -190,7 +189,7 @@ void gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, stru
     struct gs_head *heads = error == 0 && needed.count > 0
                                 ? gs_arena_copy(&command->arena, needed.heads, needed.count * sizeof *heads)
                                 : NULL;
-    command->error = error != 0 || (needed.count > 0 && heads == NULL) ? GS_ENOTSTORED : 0;
+    command->error = error != 0 ? GS_ENOTSTORED : 0;
     command->wait.needed = (struct gs_vector){.heads = heads, .count = needed.count};
     command->wait.confirmation = NULL;
     gs_vector_close(&needed);
@@ -201,15 +200,15 @@ void gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, stru
     gs_update_answer(update, command);
 }
 
-int gs_elsewhere_step(struct gs_core *core, struct gs_update *update) {
+void gs_elsewhere_step(struct gs_core *core, struct gs_update *update) {
     const bool has_news = core->waits->news || core->waits->stored.news;
     core->waits->stored.news = false;
-    return gs_confirmations_retry(core, has_news, retry, update);
+    gs_confirmations_retry(core, has_news, retry, update);
 }
 
 void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update) {
     core->waits->shut = core->waits->shut || gs_waits_count(core, GS_LINE_STORED) > 0;
-    (void)gs_confirmations_retry(core, false, retry, update);
+    gs_confirmations_retry(core, false, retry, update);
 }
 
 static void send_confirmation(struct gs_core *core, struct gs_peer_state *peer, struct gs_update *update) {

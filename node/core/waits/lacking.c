@@ -176,13 +176,12 @@ static int visit_rights(void *context, const struct gs_rights *rights) {
 }
 
 /* Finds the current holders of the counter's rights. A new counter has none. */
-static int find_sources(struct search *search, struct counter *counter) {
+static void find_sources(struct search *search, struct counter *counter) {
     const struct gs_cell *cell = gs_cell_find(search->core, counter->type, counter->id);
     struct visit visit = {.search = search, .counter = counter};
-    int result = cell != NULL && cell->aggregate != NULL
-                     ? gs_aggregate_visit_rights_below(cell->aggregate, &counter->path, visit_rights, &visit)
-                     : 0;
-    return result < 0 ? result : 0;
+    if (cell != NULL && cell->aggregate != NULL) {
+        (void)gs_aggregate_visit_rights_below(cell->aggregate, &counter->path, visit_rights, &visit);
+    }
 }
 
 /* The peer of a region that can be asked, or NULL. */
@@ -235,8 +234,7 @@ static void count_own_grants(const struct gs_core *core, struct counter *counter
 }
 
 /* What the events take from each counter, and who holds it. */
-static int find_counters(struct search *search, const struct gs_event *events, uint32_t count) {
-    int error = 0;
+static void find_counters(struct search *search, const struct gs_event *events, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {
             const struct gs_event_change *on = &events[i].changes[j];
@@ -245,11 +243,12 @@ static int find_counters(struct search *search, const struct gs_event *events, u
             }
         }
     }
-    for (struct counter *counter = search->first; counter != NULL && error == 0; counter = counter->next) {
-        error = counter->lacking.needed > 0 ? find_sources(search, counter) : 0;
+    for (struct counter *counter = search->first; counter != NULL; counter = counter->next) {
+        if (counter->lacking.needed > 0) {
+            find_sources(search, counter);
+        }
         count_own_grants(search->core, counter);
     }
-    return error;
 }
 
 static bool lacks(const struct counter *counter) {
@@ -449,8 +448,8 @@ static void explain(const struct gs_core *core, const struct counter *counter, s
 }
 
 /* The rehearsal's error replaces that of `rejected`. If both are the same, the text with this region's rights stays. */
-static int adopt_error(struct search *search, struct gs_command *command, struct gs_write_result *rejected,
-                       const struct gs_write_trial *trial) {
+static void adopt_error(struct search *search, struct gs_command *command, struct gs_write_result *rejected,
+                        const struct gs_write_trial *trial) {
     struct gs_write_result *result = &command->result.write.items[trial->failed];
     if (result != rejected || trial->result.error != GS_EBOUND ||
         strcmp(result->problem.field, trial->result.problem.field) != 0) {
@@ -459,17 +458,14 @@ static int adopt_error(struct search *search, struct gs_command *command, struct
         *result = trial->result;
     }
     if (result->error != GS_EBOUND) {
-        return 0;
+        return;
     }
     struct counter *counter = obtain(search, trial->change->aggregate_type, trial->change->aggregate_id, &trial->path);
-    int error = find_sources(search, counter);
-    if (error == 0) {
-        explain(search->core, counter, result);
-    }
-    return error;
+    find_sources(search, counter);
+    explain(search->core, counter, result);
 }
 
-/* Returns GS_GATE_WAIT, GS_GATE_DONE or GS_ENOMEM. */
+/* Returns GS_GATE_WAIT or GS_GATE_DONE. */
 static int request_rights(struct gs_core *core, struct gs_command *command, uint32_t first, uint32_t end,
                           struct gs_update *update) {
     struct gs_arena arena = {0};
@@ -482,12 +478,11 @@ static int request_rights(struct gs_core *core, struct gs_command *command, uint
     int outcome = GS_GATE_DONE;
     memcpy(search.counters.secret, core->cells.table.secret, sizeof search.counters.secret);
     gs_write_try(core, command, first, end, &arena, &trial);
-    int error = 0;
     if (trial.result.error != 0) {
-        error = adopt_error(&search, command, rejected, &trial);
+        adopt_error(&search, command, rejected, &trial);
     } else {
-        error = find_counters(&search, trial.events, end - first);
-        const struct counter *worst = error == 0 ? find_worst(&search) : NULL;
+        find_counters(&search, trial.events, end - first);
+        const struct counter *worst = find_worst(&search);
         const uint64_t until_mono_ms = find_shares_deadline(&search, command, first, end);
         if (worst != NULL && is_reachable(core, worst) && command->progress.write.before != NULL &&
             command->progress.write.lacking != NULL && gs_waits_may(core, command) && core->mono_ms < until_mono_ms) {
@@ -505,7 +500,7 @@ static int request_rights(struct gs_core *core, struct gs_command *command, uint
     }
     gs_table_close(&search.counters);
     gs_arena_close(&arena);
-    return gs_gate_unless(error, outcome);
+    return outcome;
 }
 
 static bool has_homes(const struct gs_command *command, uint32_t first, uint32_t end) {

@@ -131,14 +131,15 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
         gs_cold_ask(core, cell);
         return 0;
     }
-    int error = 0;
     bool hands_over = false;
     int64_t amount = choose_amount(core, question, cell, &path, &hands_over);
     const struct gs_home_question for_record = {
         .asker = question->asker, .since_ms = question->since_ms, .type = question->type, .id = question->id};
-    error = hands_over ? gs_home_asked(core, peer, &for_record) : 0;
-    if (error != 0 || amount <= 0) {
-        return error;
+    if (hands_over) {
+        gs_home_asked(core, peer, &for_record);
+    }
+    if (amount <= 0) {
+        return 0;
     }
     peer->transfers++;
     return write_transfer(core, cell, &path, &question->asker, amount);

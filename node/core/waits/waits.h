@@ -110,7 +110,7 @@ int gs_rights_asked(struct gs_core *core, struct gs_peer_state *peer, const stru
 void gs_elsewhere_respond(struct gs_core *core, struct gs_command *command, struct gs_update *update);
 /* Responds to the waiting writes that enough regions have stored, and with GS_ENOTSTORED to those that may wait no
  * longer. Call it in each step, before the effect of gs_waits_wake is reset. */
-int gs_elsewhere_step(struct gs_core *core, struct gs_update *update);
+void gs_elsewhere_step(struct gs_core *core, struct gs_update *update);
 /* Responds to all waiting writes now, because the core is about to be discarded. */
 void gs_elsewhere_end_waits(struct gs_core *core, struct gs_update *update);
 /* Returns the number of regions that can store a write, including this one. */

@@ -12,7 +12,10 @@ int gs_document_resolve(const struct gs_schema *schema, const struct gs_aggregat
     int error = gs_schema_store_document(schema, seen, arena, &document, problem);
     error = error != 0 ? error : gs_aggregate_diff(seen, document, arena, &ops, ret_count, problem);
     *ret_ops = ops;
-    return error != 0 ? error : gs_write_keep_given(schema, seen, arena, ret_ops, ret_count);
+    if (error == 0) {
+        gs_write_keep_given(schema, seen, arena, ret_ops, ret_count);
+    }
+    return error;
 }
 
 struct expansion {

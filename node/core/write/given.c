@@ -32,10 +32,10 @@ static bool has_given_below(const struct keeping *keeping, const struct gs_path 
     return has;
 }
 
-static int add_op(struct keeping *keeping, const struct gs_op *op);
+static void add_op(struct keeping *keeping, const struct gs_op *op);
 
 /* Adds an unset of each field of the map that `unset` names. */
-static int unset_each(struct keeping *keeping, const struct gs_op *unset) {
+static void unset_each(struct keeping *keeping, const struct gs_op *unset) {
     struct gs_buffer list = {0};
     struct gs_reader reader;
     gs_aggregate_names(keeping->seen, &unset->path, &list);
@@ -43,42 +43,38 @@ static int unset_each(struct keeping *keeping, const struct gs_op *unset) {
     gs_reader_init(&reader, copy, list.length);
     reader.nodes_left = UINT32_MAX;
     gs_buffer_close(&list);
-    int error = 0;
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && error == 0; left--) {
+    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
         struct gs_op op = *unset;
         struct gs_slice *names = gs_arena_alloc(keeping->arena, (unset->path.depth + 1) * sizeof *names);
         memcpy(names, unset->path.names, unset->path.depth * sizeof *names);
         names[op.path.depth++] = gs_read_str(&reader, SIZE_MAX);
         op.path.names = names;
-        error = add_op(keeping, &op);
+        add_op(keeping, &op);
     }
-    return error;
 }
 
 /* The recursion goes no deeper than a path of the schema. */
-static int add_op(struct keeping *keeping, const struct gs_op *op) {
+static void add_op(struct keeping *keeping, const struct gs_op *op) {
     const struct gs_schema_field *field = op->kind == GS_OP_UNSET ? gs_schema_find(keeping->schema, &op->path) : NULL;
     if (field != NULL && gs_schema_gives(field)) {
-        return 0;
+        return;
     }
     if (op->kind == GS_OP_UNSET && has_given_below(keeping, &op->path)) {
-        return unset_each(keeping, op);
+        unset_each(keeping, op);
+        return;
     }
     gs_arena_grow(keeping->arena, &keeping->ops, keeping->count, &keeping->capacity, 8, sizeof *op);
     keeping->ops[keeping->count++] = *op;
-    return 0;
 }
 
-int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
-                        const struct gs_op **ops, uint32_t *count) {
+void gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
+                         const struct gs_op **ops, uint32_t *count) {
     struct keeping keeping = {.schema = schema, .seen = seen, .arena = arena};
-    int error = 0;
-    for (uint32_t i = 0; schema != NULL && i < *count && error == 0; i++) {
-        error = add_op(&keeping, &(*ops)[i]);
+    for (uint32_t i = 0; schema != NULL && i < *count; i++) {
+        add_op(&keeping, &(*ops)[i]);
     }
-    if (schema != NULL && error == 0) {
+    if (schema != NULL) {
         *ops = keeping.ops;
         *count = keeping.count;
     }
-    return error;
 }

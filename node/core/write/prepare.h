@@ -46,8 +46,8 @@ int gs_document_expand_sets(const struct gs_aggregate *aggregate, const struct g
                             struct gs_problem *problem);
 /* Adjusts the operations that turn the state `seen` into a client's document, so that they preserve each field to which
  * the schema gives an initial value. `schema` may be NULL. */
-int gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
-                        const struct gs_op **ops, uint32_t *count);
+void gs_write_keep_given(const struct gs_schema *schema, const struct gs_aggregate *seen, struct gs_arena *arena,
+                         const struct gs_op **ops, uint32_t *count);
 /* Sets `*ret_ops` to the change's operations, with the paths of renamed fields translated to the names under which
  * `aggregate` stores them. The result borrows from the change and the schema. */
 void gs_write_stored_ops(const struct gs_core *core, const struct gs_write_change *change,

@@ -92,8 +92,8 @@ static void fill_change(struct gs_core *core, struct gs_cell *cell, struct gs_co
 }
 
 /* PUT of what is there already, DELETE of nothing: an answer, but no event. */
-static int leave_unchanged(struct gs_core *core, struct gs_command *command, const struct gs_write *write,
-                           struct gs_write_result *result, uint64_t *group) {
+static void leave_unchanged(struct gs_core *core, struct gs_command *command, const struct gs_write *write,
+                            struct gs_write_result *result, uint64_t *group) {
     result->unchanged = true;
     for (uint32_t i = 0; i < write->change_count; i++) {
         struct gs_cell *cell = gs_cell_find(core, write->changes[i].aggregate_type, write->changes[i].aggregate_id);
@@ -110,7 +110,6 @@ static int leave_unchanged(struct gs_core *core, struct gs_command *command, con
         }
         fill_change(core, cell, command, &result->changes[i]);
     }
-    return 0;
 }
 
 /* Op `number` among all ops of the write; NULL if there are fewer. */
@@ -137,8 +136,8 @@ static uint32_t number_op(const struct gs_write *write, const struct gs_op *op) 
 }
 
 /* Repeats a recorded rejection. */
-static int refuse_again(struct gs_core *core, const struct gs_command *command, const struct gs_write *write, int error,
-                        struct gs_write_result *result) {
+static void refuse_again(struct gs_core *core, const struct gs_command *command, const struct gs_write *write,
+                         int error, struct gs_write_result *result) {
     result->is_unreachable = error == REJECTED_AS_UNREACHABLE;
     error = result->is_unreachable ? GS_EBOUND : error;
     result->may_read =
@@ -152,7 +151,7 @@ static int refuse_again(struct gs_core *core, const struct gs_command *command, 
     }
     gs_problem_set(&result->problem, error, "", "%s (replay of the earlier response to this request)",
                    gs_error_message(error));
-    return fail_write(result, error);
+    fail_write(result, error);
 }
 
 /* If an erasure has removed the hash of the first request, only the aggregates can show that this is another one. */
@@ -173,8 +172,8 @@ static bool may_repeat_erased(const struct gs_core *core, const struct gs_idempo
 
 /* A request that was carried out before: the same event again, with the present clocks of what it changed (a point at
  * or after it); or a refusal if it asks for something else now. */
-static int replay_write(struct gs_core *core, const struct gs_idempotency_entry *known, const struct gs_write *write,
-                        struct gs_command *command, struct gs_write_result *result, uint64_t *group) {
+static void replay_write(struct gs_core *core, const struct gs_idempotency_entry *known, const struct gs_write *write,
+                         struct gs_command *command, struct gs_write_result *result, uint64_t *group) {
     struct gs_arena *arena = &command->arena;
     int answer = 0;
     uint32_t guard = 0;
@@ -185,7 +184,8 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         (!no_event && !lacks_targets && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
-        return fail_write(result, GS_EIDEMPOTENCY);
+        fail_write(result, GS_EIDEMPOTENCY);
+        return;
     }
     result->replayed = true;
     gs_home_show_replayed(core, write, &known->origin, result);
@@ -198,8 +198,12 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         result->first_seq = answer != 0 ? known->seq : 0;
         result->guard = find_op(write, guard);
         result->already_applied = answer == 0 && write->change_count == 1 && write->changes[0].once.length > 0;
-        return answer != 0 ? refuse_again(core, command, write, answer, result)
-                           : leave_unchanged(core, command, write, result, group);
+        if (answer != 0) {
+            refuse_again(core, command, write, answer, result);
+        } else {
+            leave_unchanged(core, command, write, result, group);
+        }
+        return;
     }
     result->origin = result->first_origin = known->origin;
     result->seq = result->first_seq = known->seq;
@@ -217,7 +221,6 @@ static int replay_write(struct gs_core *core, const struct gs_idempotency_entry 
         const struct gs_aggregate *aggregate = cell != NULL ? cell->aggregate : core->cells.empty;
         gs_counted_report(core, &write->changes[i], aggregate, NULL, arena, &result->changes[i]);
     }
-    return 0;
 }
 
 /* From here on the event is in the group: what fails now leaves memory ahead of what was promised, and fails the core.
@@ -428,7 +431,7 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
     struct gs_write_result *result = &command->result.write.items[index];
     const struct gs_idempotency_entry *known = gs_idempotency_known(core, command, index);
     if (known != NULL) {
-        (void)replay_write(core, known, write, command, result, group);
+        replay_write(core, known, write, command, result, group);
         return 0;
     }
     if (gs_access_admit_write(core, command, index) != 0) { /* the aggregate may have expired since the first check */
@@ -447,10 +450,9 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
         if (!result->already_applied) {
             note_claim(core, command, write);
         }
-        error = leave_unchanged(core, command, write, result, group);
+        leave_unchanged(core, command, write, result, group);
         const bool records_key = write->idempotency.present && command->request.write.call == NULL;
-        fatal =
-            error == 0 && records_key ? remember_answer(core, write, 0, NULL, (struct gs_slice){0}, false, group) : 0;
+        fatal = records_key ? remember_answer(core, write, 0, NULL, (struct gs_slice){0}, false, group) : 0;
     } else if (error == 0) {
         gs_write_set_flags(core, &command->request.write, write, &prepared.event);
         error = gs_group_add_event(core, &prepared.event);
@@ -585,8 +587,7 @@ void gs_write_replay(struct gs_core *core, struct gs_command *command, int error
         const struct gs_idempotency_entry *known = gs_idempotency_known(core, command, i);
         const struct gs_write *write = &command->request.write.writes[i];
         if (known != NULL) {
-            (void)replay_write(core, known, write, command, &command->result.write.items[i],
-                               &command->progress.write.group);
+            replay_write(core, known, write, command, &command->result.write.items[i], &command->progress.write.group);
         } else {
             fail_write(&command->result.write.items[i], error);
         }
