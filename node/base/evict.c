@@ -49,9 +49,8 @@ static void note_leaving(struct gs_evict *recent, uint64_t hash) {
         wanted *= 2;
     }
     if (wanted > recent->left_size) { /* This discards the ghost entries, but happens only when the cache doubles. */
-        uint64_t *left = calloc(wanted, sizeof *left);
         free(recent->left);
-        recent->left = left;
+        recent->left = calloc(wanted, sizeof *recent->left);
         recent->left_size = wanted;
     }
     recent->evictions++;

@@ -32,8 +32,7 @@ struct gs_evict {
 };
 
 void gs_evict_close(struct gs_evict *recent);
-/* Adds an entry to the eviction queues. `hash` is a well-distributed hash of its key. The call cannot fail: if the
- * table of recently evicted keys cannot be allocated, evictions are not recorded. */
+/* Adds an entry to the eviction queues. `hash` is a well-distributed hash of its key. */
 void gs_evict_add(struct gs_evict *recent, struct gs_evict_entry *entry, uint64_t hash, size_t bytes);
 static inline void gs_evict_use(struct gs_evict_entry *entry) {
     entry->uses = entry->uses < 3 ? (uint8_t)(entry->uses + 1) : entry->uses;

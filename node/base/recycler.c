@@ -24,10 +24,10 @@ static void *take(struct gs_recycler *recycler, size_t size) {
     struct gs_recycled *block = best != NULL ? *best : malloc(sizeof *block + size);
     if (best != NULL) {
         *best = NULL;
-    } else if (block != NULL) {
+    } else {
         block->size = size;
     }
-    return block != NULL ? block->bytes : NULL;
+    return block->bytes;
 }
 
 /* Retains the block for reuse. If all slots are used, the smallest block is freed. */
@@ -55,7 +55,7 @@ static void *resize(void *context, void *pointer, size_t size) {
     if (block != NULL && fresh != NULL) {
         memcpy(fresh, block->bytes, block->size);
     }
-    if (block != NULL && (fresh != NULL || size == 0)) {
+    if (block != NULL) {
         give_back(recycler, block);
     }
     return fresh;
