@@ -271,7 +271,7 @@ static void on_connected(void *context) {
 
 /* ---- replies ---- */
 
-static bool find_number(struct gs_slice text, const char *name, uint64_t *ret_number) {
+static void find_number(struct gs_slice text, const char *name, uint64_t *ret_number) {
     size_t length = strlen(name);
     for (size_t i = 0; i + length < text.length; i++) {
         if (memcmp(text.bytes + i, name, length) == 0) {
@@ -280,10 +280,9 @@ static bool find_number(struct gs_slice text, const char *name, uint64_t *ret_nu
                 number = number * 10 + (uint64_t)(text.bytes[i] - '0');
             }
             *ret_number = number;
-            return true;
+            return;
         }
     }
-    return false;
 }
 
 /* This must be the caller's last action, because `done` may call any function. */
@@ -413,8 +412,8 @@ static void on_replied(void *context, const struct gs_redis_reply *reply) {
     } else if (command.kind == SET) {
         on_put(redis, &command, reply);
     } else if (command.kind == LOOK) {
-        (void)find_number(reply->bytes, "evicted_keys:", &redis->stats.evictions);
-        (void)find_number(reply->bytes, "used_memory:", &redis->stats.memory_bytes);
+        find_number(reply->bytes, "evicted_keys:", &redis->stats.evictions);
+        find_number(reply->bytes, "used_memory:", &redis->stats.memory_bytes);
     } else if (command.read != NULL) {
         on_got(redis, command.read, reply);
         return;
@@ -542,11 +541,11 @@ static bool takes_put(const struct gs_redis *redis, size_t length) {
 void gs_redis_put(struct gs_redis *redis, struct gs_slice key, struct gs_slice bytes) {
     struct entry_name name;
     struct gs_slice words[] = {word("SET"), name_entry(redis, key, &name), bytes, word("EX"), word(redis->expiry)};
-    struct put *put = words[1].length > 0 && takes_put(redis, bytes.length) ? calloc(1, sizeof *put) : NULL;
-    if (put == NULL) {
+    if (words[1].length == 0 || !takes_put(redis, bytes.length)) {
         redis->stats.dropped++;
         return;
     }
+    struct put *put = calloc(1, sizeof *put);
     gs_redis_write_command(words, redis->expiry[0] != '\0' ? 5 : 3, &put->command);
     put->value_bytes = bytes.length;
     redis->put_count++;
