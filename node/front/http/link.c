@@ -23,20 +23,18 @@ static void send_request(struct gs_http_link *link) {
     poll_link(link, link->request_sent < link->request.length ? UV_READABLE | UV_WRITABLE : UV_READABLE);
 }
 
-/* False if the connection has been resumed instead, because its client has left or memory is lacking. */
+/* False if the connection has been resumed instead, because its client has left. */
 static bool begin_request(struct gs_http_link *link, struct gs_http_connection *connection) {
     const struct gs_http_exchange *exchange = connection->exchange;
-    if (!connection->broken) {
-        const struct gs_slice body = gs_slice_make(connection->unread.bytes, (size_t)exchange->framing.length);
-        gs_http_framing_forward(&exchange->head, body, &link->request);
-        gs_http_connection_consume(connection, body.length);
-    }
     if (connection->broken) {
         gs_buffer_close(&link->request);
         gs_http_connection_break(connection);
         gs_message_post(&connection->wake_up);
         return false;
     }
+    const struct gs_slice body = gs_slice_make(connection->unread.bytes, (size_t)exchange->framing.length);
+    gs_http_framing_forward(&exchange->head, body, &link->request);
+    gs_http_connection_consume(connection, body.length);
     connection->closes = connection->closes || link->loop->stopping;
     link->connection = connection;
     link->request_sent = 0;
