@@ -468,8 +468,8 @@ bool gs_gateway_is_successor(const struct gs_gateway *gateway) {
     return atomic_load(&gateway->is_successor);
 }
 
-void gs_gateway_set_successor(struct gs_gateway *gateway, bool is_successor) {
-    atomic_store(&gateway->is_successor, is_successor);
+void gs_gateway_set_successor(struct gs_gateway *gateway) {
+    atomic_store(&gateway->is_successor, true);
 }
 
 void gs_gateway_set_catching_up(struct gs_gateway *gateway, bool is_catching_up) {

@@ -48,6 +48,6 @@ void gs_gateway_set_status(struct gs_gateway *gateway, const struct gs_node_stat
 /* Sets what gs_gateway_catching_up_since reports: the current time, or 0. */
 void gs_gateway_set_catching_up(struct gs_gateway *gateway, bool is_catching_up);
 void gs_gateway_set_recovering(struct gs_gateway *gateway, bool is_recovering);
-void gs_gateway_set_successor(struct gs_gateway *gateway, bool is_successor);
+void gs_gateway_set_successor(struct gs_gateway *gateway);
 
 #endif

@@ -40,7 +40,6 @@ struct queue {
 };
 
 struct gs_loader {
-    uv_loop_t *loop;
     gs_loader_fn loaded;
     void *context;
     struct gs_redis *redis;           /* owned; NULL: there is none */
@@ -464,7 +463,6 @@ static void on_timer(uv_timer_t *timer) {
 
 struct gs_loader *gs_loader_new(uv_loop_t *loop, gs_loader_fn loaded, void *context) {
     struct gs_loader *loader = calloc(1, sizeof *loader);
-    loader->loop = loop;
     loader->loaded = loaded;
     loader->context = context;
     loader->wake.data = loader;

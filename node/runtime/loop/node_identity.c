@@ -14,7 +14,7 @@ static void become_successor(struct gs_node *node) {
     struct gs_node_config *config = &node->config;
     config->core.cluster = gs_shard_log_cluster(config->cluster_name, config->shard, &config->lineage);
     config->core.is_successor = true;
-    gs_gateway_set_successor(node->gateway, true);
+    gs_gateway_set_successor(node->gateway);
     if (gs_loader_redis(node->loader) != NULL) { /* an erasure must reach the keys from before the split */
         gs_redis_set_cluster(gs_loader_redis(node->loader), &config->core.cluster);
     }

@@ -84,7 +84,6 @@ static int on_note(void *context, const char *name, struct gs_slice bytes) {
 static int on_record(void *context, uint64_t position, struct gs_slice record) {
     struct recovery *recovery = context;
     recovery->at = position;
-    recovery->report->records++;
     return step(recovery, (struct gs_core_event){.type = GS_CORE_RECOVER, .record = record});
 }
 
@@ -292,7 +291,6 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
             snprintf(ret_report->damage, sizeof ret_report->damage, "%s",
                      damage.detail[0] != '\0' ? damage.detail : "the checkpointed states do not match the log");
             ret_report->used_kept = false;
-            ret_report->records = 0;
             gs_core_free(recovery.core);
             error = begin(&recovery, notes, problem);
             error = error == 0 ? rebuild(&recovery, store) : error;
@@ -310,7 +308,6 @@ static int recover_once(struct gs_store *store, const struct gs_core_config *con
         return problem->code != 0 ? error : name_damage(&recovery, error, problem);
     }
     ret_report->lacks_keys = gs_checkpoint_lacks_keys(recovery.core);
-    ret_report->last_position = recovery.at > recovery.low ? recovery.at : recovery.low;
     *ret_core = recovery.core;
     return 0;
 }

@@ -13,8 +13,6 @@ struct gs_recovery_report {
     bool lacks_states;      /* the recovery failed, and the log is truncated, so it cannot rebuild the states */
     bool lacks_keys;        /* it succeeded without some idempotency keys, for the same reason */
     struct gs_head invalid; /* after a failed replay of the whole log: gs_core_invalid_batch */
-    uint64_t records;       /* replayed */
-    uint64_t last_position; /* of the log */
 };
 
 /* Where a core's notes are, and where the requests go that are too many for its memory (update.requests). */
