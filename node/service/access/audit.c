@@ -61,8 +61,7 @@ static void name_rules(const struct gs_violations *violations, struct gs_buffer 
 }
 
 void gs_request_audit_remark(struct gs_request *request, struct gs_slice text) {
-    const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
-    request->remark = gs_slice_make(copy, copy != NULL ? text.length : 0);
+    request->remark = text.length > 0 ? gs_text_copy(&request->arena, text) : (struct gs_slice){0};
 }
 
 void gs_request_audit_dry_run(struct gs_request *request) {

@@ -6,6 +6,7 @@
 #include "node/model/revision.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_response.h>
 
@@ -45,10 +46,6 @@ static struct job *start_job(struct gs_request *request, gs_step_fn next) {
     return job;
 }
 
-static struct gs_slice copy_of(struct gs_arena *arena, struct gs_slice bytes) {
-    return gs_slice_make(gs_arena_copy(arena, bytes.bytes, bytes.length), bytes.length);
-}
-
 static void add(struct gs_request *request, struct gs_analyzed item) {
     struct job *job = request->state;
     gs_arena_grow(&request->arena, &job->analysis.items, job->analysis.count, &job->capacity, 16, sizeof item);
@@ -82,7 +79,7 @@ static int take_schemas(struct gs_request *request, struct gs_response *response
     const struct job *job = request->state;
     struct gs_buffer parsed = {0};
     const int error = gs_json_parse_response(gs_contents_of(&response->body), &parsed, &fault->problem);
-    const struct gs_slice list = copy_of(&request->arena, gs_contents_of(&parsed));
+    const struct gs_slice list = gs_text_copy(&request->arena, gs_contents_of(&parsed));
     gs_buffer_close(&parsed);
     response->body.length = 0;
     if (error != 0) {
@@ -109,7 +106,7 @@ static int find_part(void *context, struct gs_slice name, struct gs_buffer *out)
     struct job *job = context;
     const struct part *part = (const struct part *)gs_table_find(&job->parts, name);
     if (part == NULL) {
-        job->missing = copy_of(&job->batch, name);
+        job->missing = gs_text_copy(&job->batch, name);
         return gs_revision_is_hex(name, GS_PART_NAME_SIZE) ? GS_ENOTFOUND : GS_EFORMAT;
     }
     gs_buffer_append(out, part->bytes.bytes, part->bytes.length);
@@ -125,8 +122,8 @@ static int add_from_parts(struct gs_request *request, enum list list, const stru
     error = error != 0 || gs_part_is_map(gs_contents_of(&part)) ? error : GS_EFORMAT;
     error = error != 0 || !is_action ? error : gs_revision_expand(gs_contents_of(&part), find_part, job, &expanded);
     if (error == 0) {
-        const struct gs_slice definition = is_action ? copy_of(&job->batch, gs_contents_of(&expanded))
-                                                     : copy_of(&request->arena, gs_contents_of(&part));
+        const struct gs_slice definition = is_action ? gs_text_copy(&job->batch, gs_contents_of(&expanded))
+                                                     : gs_text_copy(&request->arena, gs_contents_of(&part));
         add(request, (struct gs_analyzed){entry->name, definition, is_action, list != KEPT_SCHEMAS});
         job->batch_bytes += expanded.length;
     }
@@ -141,7 +138,8 @@ static int take_part(struct gs_request *request, struct gs_response *, struct gs
     struct job *job = request->state;
     const struct gs_command *command = gs_step_result(request);
     struct part *part = gs_arena_alloc(&request->arena, sizeof *part);
-    *part = (struct part){.entry.key = copy_of(&request->arena, job->missing), .bytes = command->result.backend.value};
+    *part =
+        (struct part){.entry.key = gs_text_copy(&request->arena, job->missing), .bytes = command->result.backend.value};
     gs_table_insert(&job->parts, &part->entry);
     return gs_step_then(request, gather);
 }

@@ -81,8 +81,7 @@ static void write_dry_run(const struct gs_action_call *call, struct gs_buffer *o
 
 /* The command is freed before the problem is written. */
 static struct gs_slice copy_text(struct gs_request *request, struct gs_slice text) {
-    const void *copy = text.length > 0 ? gs_arena_copy(&request->arena, text.bytes, text.length) : NULL;
-    return gs_slice_make(copy, copy != NULL ? text.length : 0);
+    return text.length > 0 ? gs_text_copy(&request->arena, text) : (struct gs_slice){0};
 }
 
 /* Disk step: repeats a recorded rejection. It has no reason if retention has removed the record's event. */

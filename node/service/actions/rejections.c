@@ -210,10 +210,10 @@ void gs_request_record_rejection(const struct gs_request *request) {
     }
     struct gs_rejections *rejections = request->service->rejections;
     const struct gs_slice id = find_caller(request);
-    struct rejection *rejection = id.length > 0 ? make_rejection(request) : NULL;
-    if (rejection == NULL) {
+    if (id.length == 0) {
         return;
     }
+    struct rejection *rejection = make_rejection(request);
     pthread_mutex_lock(&rejections->lock);
     struct player *player = request->begun_us >= rejections->erased_us ? find_or_add_player(rejections, id) : NULL;
     if (player != NULL) {

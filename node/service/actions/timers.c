@@ -51,8 +51,7 @@ static int export_page(struct gs_request *request, struct gs_response *response,
     }
     const bool continues = error == 0 && page->next.length > 0;
     if (continues) {
-        exporting->page.after =
-            gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
+        exporting->page.after = gs_text_copy(&request->arena, page->next);
     } else if (exporting->is_open) {
         gs_json_end_array(&response->body);
     }

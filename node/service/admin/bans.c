@@ -1,5 +1,6 @@
 /* The routes for bans. Every region rejects the requests of a banned subject (node/model/ban.h). Each decision is an
  * event on gs.ban/ID, so it is replicated and stays in the history with its actor. */
+#include "node/base/items.h"
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
 #include "node/service/history/subject.h"
@@ -55,14 +56,12 @@ static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struc
 
 /* An absent or null value means a permanent ban. */
 static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, struct gs_fault *fault) {
-    struct gs_reader reader;
     uint64_t ms = 0;
     if (value.length == 0 || gs_value_kind(value) == GS_KIND_NIL) {
         *ret_ms = GS_BAN_FOR_EVER;
         return 0;
     }
-    gs_reader_init(&reader, value.bytes, value.length);
-    if (gs_value_kind(value) != GS_KIND_STR || gs_time_parse(gs_read_str(&reader, SIZE_MAX), &ms) != 0) {
+    if (gs_time_parse(gs_item_text(value), &ms) != 0) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/until", "must be a time like 2026-01-31T12:00:00Z");
     }
     if (ms <= now_ms) {
@@ -75,12 +74,9 @@ static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, 
 /* A ban needs a reason, and may have an end; a lifting may have a reason. */
 static int read_body(struct gs_request *request, bool bans, struct gs_arena *arena, struct gs_ban *ban,
                      struct gs_fault *fault) {
-    struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
-    if (error == 0) {
-        error = gs_members_read(body, "", member_names, bans ? MEMBERS : UNTIL, values, &fault->problem);
-    }
+    int error =
+        gs_request_parse_members(request, BODY_DEPTH_MAX, arena, member_names, bans ? MEMBERS : UNTIL, values, fault);
     if (error == 0 && (bans || values[REASON].length > 0)) {
         error = read_reason(values[REASON], &ban->reason, fault);
     }

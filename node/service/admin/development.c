@@ -23,10 +23,8 @@ struct change {
 /* Reads a body whose members are among `names`, and allocates the request's state. */
 static int read_members(struct gs_request *request, const char *const *names, uint32_t count,
                         struct gs_slice *ret_values, struct gs_fault *fault) {
-    struct gs_slice body = {0};
     gs_step_state(request, sizeof(struct change), NULL);
-    const int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
-    return error != 0 ? error : gs_members_read(body, "", names, count, ret_values, &fault->problem);
+    return gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, names, count, ret_values, fault);
 }
 
 static int read_integer(struct gs_slice value, const char *field, int64_t least, int64_t *ret_number,

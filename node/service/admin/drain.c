@@ -101,11 +101,9 @@ static int start(struct gs_request *request, struct gs_drain_request asked) {
 
 static int read_target(struct gs_request *request, struct gs_slice *ret_region, struct gs_fault *fault) {
     static const char *const names[] = {"to"};
-    struct gs_slice body = {0};
     struct gs_slice value = {0};
     struct gs_reader reader;
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
-    error = error != 0 ? error : gs_members_read(body, "", names, 1, &value, &fault->problem);
+    int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, names, 1, &value, fault);
     if (error != 0 || value.length == 0) {
         return error;
     }

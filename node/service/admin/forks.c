@@ -2,6 +2,7 @@
  *
  * A decision is an ordinary event, written to the aggregate gs.fork/ORIGIN: it travels to every region, and stays in
  * the history with who made it. */
+#include "node/base/items.h"
 #include "node/service/admin/decision.h"
 #include "node/service/handlers.h"
 #include "node/service/request/query.h"
@@ -78,17 +79,6 @@ int gs_handle_dismiss_lost_writes(struct gs_request *request, struct gs_response
     return error != 0 ? error : gs_await_success(request, command, NULL);
 }
 
-static struct gs_slice text_of(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return value.length > 0 && gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, value.length)
-                                                                   : (struct gs_slice){0};
-}
-
-static bool says(struct gs_slice text, const char *word) {
-    return gs_slice_compare(text, gs_slice_make(word, strlen(word))) == 0;
-}
-
 /* Each member that is there must be a text, and one of ours. */
 static int check_members(struct gs_slice body, struct gs_fault *fault) {
     static const char *const names[] = {"reason", "keep", "others", "importer"};
@@ -98,7 +88,7 @@ static int check_members(struct gs_slice body, struct gs_fault *fault) {
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         struct gs_slice value = gs_map_get(body, names[i]);
-        if (value.length > 0 && text_of(value).length == 0) {
+        if (value.length > 0 && gs_item_text(value).length == 0) {
             char field[16];
             (void)snprintf(field, sizeof field, "/%s", names[i]);
             return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a non-empty string");
@@ -124,16 +114,16 @@ static int read_wish(struct gs_request *request, struct gs_arena *arena, struct 
     if (error != 0) {
         return error;
     }
-    struct gs_slice others = text_of(gs_map_get(body, "others"));
+    struct gs_slice others = gs_item_text(gs_map_get(body, "others"));
     *ret_wish = (struct wish){.reason = gs_map_get(body, "reason"),
-                              .keep = text_of(gs_map_get(body, "keep")),
-                              .imports = says(others, "import"),
-                              .importer = text_of(gs_map_get(body, "importer"))};
-    size_t length = text_of(ret_wish->reason).length;
+                              .keep = gs_item_text(gs_map_get(body, "keep")),
+                              .imports = gs_slice_is(others, "import"),
+                              .importer = gs_item_text(gs_map_get(body, "importer"))};
+    size_t length = gs_item_text(ret_wish->reason).length;
     if (length == 0 || length > REASON_BYTES_MAX) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "must have 1 to %d bytes", REASON_BYTES_MAX);
     }
-    if (!ret_wish->imports && !says(others, "drop")) {
+    if (!ret_wish->imports && !gs_slice_is(others, "drop")) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/others",
                               "must be import or drop: the action for the branch that is not kept");
     }
@@ -149,7 +139,7 @@ static int choose_branch(const struct wish *wish, const struct gs_fork_choice *c
     char hashes[2][2 * GS_HASH_SIZE + 1];
     for (int i = 0; i < 2; i++) {
         sodium_bin2hex(hashes[i], sizeof hashes[i], choice->branches[i].bytes, GS_HASH_SIZE);
-        if (wish->keep.length > 0 && says(wish->keep, hashes[i])) {
+        if (wish->keep.length > 0 && gs_slice_is(wish->keep, hashes[i])) {
             *ret_branch = i;
             return 0;
         }
@@ -166,7 +156,7 @@ static int choose_the_one(const struct wish *wish, const struct gs_fork_choice *
     char hash[2 * GS_HASH_SIZE + 1];
     *ret_branch = choice->here[1] ? 1 : 0;
     sodium_bin2hex(hash, sizeof hash, choice->branches[*ret_branch].bytes, GS_HASH_SIZE);
-    if (wish->imports || !says(wish->keep, hash)) {
+    if (wish->imports || !gs_slice_is(wish->keep, hash)) {
         return gs_problem_set(
             &fault->problem, GS_ENOTLOCATED, "",
             "no region has the other history: connect the machine that has it, or keep %s and drop the others", hash);

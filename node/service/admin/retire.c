@@ -35,13 +35,10 @@ static int read_text(struct gs_slice value, const char *field, size_t max, struc
 
 /* {"rightsTo": "REGION", "reason": "…"}, both optional. */
 static int read_body(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
-    struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
     struct gs_slice reason = {0};
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
-    if (error == 0) {
-        error = gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
-    }
+    int error =
+        gs_request_parse_members(request, BODY_DEPTH_MAX, &command->arena, member_names, MEMBERS, values, fault);
     if (error == 0) {
         error = read_text(values[RIGHTS_TO], "/rightsTo", GS_REGION_NAME_MAX, &command->request.retire.heir, fault);
     }

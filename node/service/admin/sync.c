@@ -72,16 +72,13 @@ static int read_names(struct gs_slice value, const char *member, uint32_t max, s
 
 static int read_request(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     static const char *const names[] = {"mode", "regions", "aggregateTypes", "dryRun", "rateBytesPerSecond"};
-    struct gs_slice body, members[5];
+    struct gs_slice members[5];
     struct gs_sync_request *sync = &command->request.sync;
     sync->mode = GS_SYNC_VERIFY;
     if (request->body.length == 0) {
         return 0;
     }
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &body, fault);
-    if (error == 0) {
-        error = gs_members_read(body, "", names, 5, members, &fault->problem);
-    }
+    int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &command->arena, names, 5, members, fault);
     if (error == 0 && members[0].bytes != NULL) {
         error = read_mode(members[0], &sync->mode, &fault->problem);
     }

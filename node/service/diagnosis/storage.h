@@ -7,7 +7,7 @@
 
 struct gs_storage;
 
-/* Borrows the strings and the retention of `config`. Returns NULL without memory or a thread. */
+/* Borrows the strings and the retention of `config`. Returns NULL if its thread cannot start. */
 struct gs_storage *gs_storage_new(const struct gs_service_config *config);
 void gs_storage_free(struct gs_storage *storage);
 /* Writes the last measurement, without blocking. */

@@ -8,7 +8,7 @@ struct gs_route;
 struct gs_service;
 struct gs_timeline;
 
-/* Borrows the service, which must have its timings. Returns NULL without memory or a thread. */
+/* Borrows the service, which must have its timings. Returns NULL if its thread cannot start. */
 struct gs_timeline *gs_timeline_new(const struct gs_service *service);
 void gs_timeline_free(struct gs_timeline *timeline);
 

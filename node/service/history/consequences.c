@@ -347,7 +347,7 @@ static int read_events(struct gs_slice value, struct gs_arena *arena, struct inq
     }
     inquiry->goal.event_count = count;
     inquiry->goal.events = inquiry->events = gs_arena_alloc(arena, (count + (size_t)1) * sizeof *inquiry->events);
-    for (uint32_t i = 0; inquiry->events != NULL && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         if (!read_event(&reader, inquiry->events, i)) {
             char field[GS_FIELD_SIZE];
             (void)snprintf(field, sizeof field, "/events/%u", (unsigned)i);

@@ -54,13 +54,9 @@ static void close_search(void *state) {
     gs_buffer_close(&((struct search *)state)->scratch);
 }
 
-static struct gs_slice keep(struct search *search, struct gs_slice text) {
-    return gs_slice_make(gs_arena_copy(search->arena, text.bytes, text.length), text.length);
-}
-
 /* Empties the scratch buffer, and returns a copy of its contents. */
 static struct gs_slice keep_scratch(struct search *search) {
-    const struct gs_slice text = keep(search, gs_contents_of(&search->scratch));
+    const struct gs_slice text = gs_text_copy(search->arena, gs_contents_of(&search->scratch));
     search->scratch.length = 0;
     return text;
 }
@@ -86,7 +82,7 @@ static struct gs_player_item *add(struct search *search, struct gs_slice type, s
     struct gs_slice key = gs_slice_make(bytes, type.length + 1 + id.length);
     struct gs_player_item *holding = (struct gs_player_item *)gs_table_find(&search->table, key);
     if (holding == nullptr) {
-        key = keep(search, key);
+        key = gs_text_copy(search->arena, key);
         holding = gs_arena_alloc(search->arena, sizeof *holding);
         *holding = (struct gs_player_item){
             .entry.key = key, .type = {key.bytes, type.length}, .id = {key.bytes + type.length + 1, id.length}};
@@ -341,7 +337,7 @@ static int take_page(struct gs_request *request, struct gs_response *, struct gs
             (void)add(search, type->name, gs_view_id(view), true);
         }
     }
-    search->after = keep(search, command->result.list.next);
+    search->after = gs_text_copy(search->arena, command->result.list.next);
     search->query += search->after.length == 0;
     gs_command_free(command);
     return error != 0 ? error : gs_step_then(request, search_type);
@@ -483,7 +479,7 @@ static void add_event(struct search *search, const struct gs_event_cursor *curso
     if (holdings->player.sub.length == 0 && gs_actor_has_name(event->actor, holdings->subject)) {
         const size_t skipped = sizeof GS_PLAYER_PREFIX - 1;
         holdings->player = gs_player_from_sub(
-            keep(search, gs_slice_make(event->actor.bytes + skipped, event->actor.length - skipped)));
+            gs_text_copy(search->arena, gs_slice_make(event->actor.bytes + skipped, event->actor.length - skipped)));
     }
     for (uint32_t i = 0; i < event->change_count; i++) {
         struct gs_player_item *holding =

@@ -175,7 +175,7 @@ static int add_changed(struct gs_request *request, struct gs_buffer *out, const 
         return 0;
     }
     struct gs_table_entry *entry = gs_arena_alloc(&request->arena, sizeof *entry);
-    entry->key = gs_slice_make(gs_arena_copy(&request->arena, id.bytes, id.length), id.length);
+    entry->key = gs_text_copy(&request->arena, id);
     const uint64_t ms = gs_hlc_ms(cursor->event->clock);
     page->at[EARLIEST] = page->at[EARLIEST] == 0 || ms < page->at[EARLIEST] ? ms : page->at[EARLIEST];
     uint64_t version = 0;

@@ -90,7 +90,7 @@ static int take_part(struct gs_request *request, struct gs_response *response, s
     } else {
         gs_json_raw(&exporting->page, nullptr, part);
     }
-    exporting->cursor = gs_slice_make(gs_arena_copy(&request->arena, next.bytes, next.length), next.length);
+    exporting->cursor = gs_text_copy(&request->arena, next);
     exporting->next += next.length == 0;
     response->body.length = 0;
     return gs_step_then(request, export_part);

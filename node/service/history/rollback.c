@@ -8,6 +8,7 @@
  * POST /rollback {"events", "reason"} cancels events on all aggregates that they changed (rollback_set.h), and
  * reports the consequences (consequences.h). */
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/history/locate.h"
 #include "node/model/ownership.h"
 #include "node/runtime/gateway/renames.h"
@@ -62,11 +63,8 @@ struct rollback {
 };
 
 static int read_time(struct gs_slice value, struct rollback *rollback, struct gs_problem *problem) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    struct gs_slice text = gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, SIZE_MAX) : (struct gs_slice){0};
     rollback->goal.has_time = true;
-    return gs_time_parse(text, &rollback->goal.time_ms) == 0
+    return gs_time_parse(gs_item_text(value), &rollback->goal.time_ms) == 0
                ? 0
                : gs_problem_set(problem, GS_EINVAL, "/to", "must be a time (RFC 3339)");
 }

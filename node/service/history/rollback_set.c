@@ -11,6 +11,7 @@
 #include "node/model/ownership.h"
 #include "node/model/revocable.h"
 #include "node/service/request/fault.h"
+#include "node/service/request/text.h"
 #include "node/store/cache_budget.h"
 
 #include <inttypes.h>
@@ -59,15 +60,11 @@ static bool is_part(const struct gs_rollback_part *part, const struct gs_event_c
            gs_slice_compare(part->type, change->aggregate_type) == 0;
 }
 
-static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
-    return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
-}
-
 static void add_part(struct gs_rollback_set *set, const struct gs_event_change *change) {
     struct gs_rollback_part *part = gs_arena_alloc(&set->arena, sizeof *part);
     gs_arena_grow(&set->arena, (void *)&set->parts, set->count, &set->capacity, 4, sizeof(void *));
-    *part = (struct gs_rollback_part){.type = copy(&set->arena, change->aggregate_type),
-                                      .id = copy(&set->arena, change->aggregate_id)};
+    *part = (struct gs_rollback_part){.type = gs_text_copy(&set->arena, change->aggregate_type),
+                                      .id = gs_text_copy(&set->arena, change->aggregate_id)};
     set->parts[set->count++] = part;
 }
 

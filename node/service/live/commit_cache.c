@@ -38,10 +38,8 @@ static void trim_aggregate(struct gs_commit_cache *cache, struct aggregate *aggr
     }
     const size_t size = aggregate->count * sizeof *aggregate->entries;
     memmove(aggregate->entries, aggregate->entries + old, size);
-    struct gs_history_entry *smaller =
-        aggregate->count < aggregate->capacity / 4 ? realloc(aggregate->entries, size) : NULL;
-    if (smaller != NULL) {
-        aggregate->entries = smaller;
+    if (aggregate->count < aggregate->capacity / 4) {
+        aggregate->entries = realloc(aggregate->entries, size);
         aggregate->capacity = aggregate->count;
     }
 }

@@ -4,6 +4,7 @@
 #include "node/service/live/hub.h"
 #include "node/service/request/fault.h"
 #include "node/service/request/members.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json.h>
 
@@ -89,10 +90,6 @@ static bool read_text(struct gs_slice value, size_t max, struct gs_slice *ret_te
     return value.bytes != NULL && reader.error == 0;
 }
 
-static void keep(struct gs_live_query *query, struct gs_slice text, struct gs_slice *ret_copy) {
-    *ret_copy = gs_slice_make(gs_arena_copy(&query->arena, text.bytes, text.length), text.length);
-}
-
 /* What follows the name of the type: "id", where "*" is all of them, or "prefix". */
 static int read_id(struct gs_slice id, struct gs_slice prefix, const char *at, struct gs_selector *selector,
                    struct gs_problem *problem) {
@@ -124,8 +121,8 @@ static int read_selector(struct gs_slice value, uint32_t index, const struct gs_
     error = error == 0 ? gs_member_name(members[0], prefix, names[0], &selector->type, problem) : error;
     error = error == 0 ? read_id(members[1], members[2], prefix, selector, problem) : error;
     if (error == 0) {
-        keep(query, selector->type, &selector->type);
-        keep(query, selector->id, &selector->id);
+        selector->type = gs_text_copy(&query->arena, selector->type);
+        selector->id = gs_text_copy(&query->arena, selector->id);
     }
     if (error == 0 && !covers(principal, selector)) {
         error = gs_problem_set(problem, GS_EFORBIDDEN, prefix, "the token's aggregates do not include this aggregate");
@@ -178,7 +175,7 @@ static int read_fields(struct gs_slice value, struct gs_live_query *query, struc
         if (!read_text(gs_skip_value(&reader), FIELD_MAX, &field) || field.length == 0 || field.bytes[0] != '/') {
             return gs_problem_set(problem, GS_EINVAL, "/fields", "must be paths like \"/hp\"");
         }
-        keep(query, field, &query->fields[i]);
+        query->fields[i] = gs_text_copy(&query->arena, field);
         query->field_count = i + 1;
     }
     return error;
@@ -215,7 +212,7 @@ static int read_show(struct gs_slice value, struct gs_live_query *query, struct 
         struct gs_slice text = {0};
         error = read_text(gs_skip_value(&reader), SIZE_MAX, &text) && text.length > 0 ? 0 : GS_EINVAL;
         if (error == 0) {
-            keep(query, text, &text);
+            text = gs_text_copy(&query->arena, text);
         }
         error = error == 0 ? gs_field_parse(text, arena, &show->items[i]) : error;
         error = error == 0 ? gs_path_parse(text, arena, &show->paths[i]) : error;

@@ -53,10 +53,10 @@ static bool record_loss(struct gs_hub *hub, struct gs_selector *selector, const 
     if (selector->loss != NULL) {
         return !gs_access_loss_is_outdated(selector->loss, change);
     }
-    selector->loss = change->is_loss ? gs_arena_alloc(&query->arena, sizeof *loss) : NULL;
-    if (selector->loss == NULL) {
+    if (!change->is_loss) {
         return false;
     }
+    selector->loss = gs_arena_alloc(&query->arena, sizeof *loss);
     const bool is_unsent = loss->state != NULL && hash_state(hub, loss->state) != selector->sent_state;
     *selector->loss =
         (struct gs_access_loss){.version = loss->version, .state = is_unsent ? gs_view_retain(loss->state) : NULL};

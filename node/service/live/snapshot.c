@@ -8,16 +8,13 @@
 #include "node/service/live/players.h"
 #include "node/service/live/resume.h"
 #include "node/service/request/json_walk.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
 #include <string.h>
 
 enum { PAGE = 50 };
-
-static struct gs_slice copy(struct gs_arena *arena, struct gs_slice text) {
-    return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
-}
 
 /* Lists up to PAGE ids after `after` that have the selector's prefix. A shorter page need not be the last. */
 static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, struct gs_slice after,
@@ -33,7 +30,7 @@ static int list_ids(struct gs_hub *hub, const struct gs_selector *selector, stru
     int error = list->error;
     const struct gs_list_result *page = &list->result.list;
     for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
-        struct gs_slice id = copy(&read->arena, gs_view_id(page->views[i]));
+        struct gs_slice id = gs_text_copy(&read->arena, gs_view_id(page->views[i]));
         keys[read->request.read.count++] = (struct gs_read_key){.aggregate_type = selector->type, .aggregate_id = id};
     }
     read->request.read.keys = keys;

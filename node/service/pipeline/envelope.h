@@ -48,7 +48,6 @@ void gs_envelope_write_response(const struct gs_request *request, struct gs_slic
 
 /* Appends the JSON of the message {"error":…}, for errors that belong to no request. `id` names a live query, or is
  * empty. */
-void gs_envelope_write_error(const char *id, const struct gs_problem *problem, struct gs_buffer *out);
 void gs_envelope_write_fault(const char *id, const struct gs_fault *fault, struct gs_buffer *out);
 
 #endif

@@ -130,10 +130,6 @@ void gs_envelope_write_response(const struct gs_request *request, struct gs_slic
                                          out);
 }
 
-void gs_envelope_write_error(const char *id, const struct gs_problem *problem, struct gs_buffer *out) {
-    gs_envelope_write_fault(id, &(struct gs_fault){.problem = *problem}, out);
-}
-
 void gs_envelope_write_fault(const char *id, const struct gs_fault *fault, struct gs_buffer *out) {
     struct gs_buffer document = {0};
     gs_fault_write(fault, NULL, &document);

@@ -626,7 +626,7 @@ void gs_pipeline_send(struct gs_pipeline *pipeline, const struct gs_buffer *json
 
 void gs_pipeline_send_error(struct gs_pipeline *pipeline, const struct gs_problem *problem) {
     struct gs_buffer json = {0};
-    gs_envelope_write_error("", problem, &json);
+    gs_envelope_write_fault("", &(struct gs_fault){.problem = *problem}, &json);
     gs_pipeline_send(pipeline, &json);
     gs_buffer_close(&json);
 }

@@ -170,8 +170,8 @@ uint64_t gs_query_uint(const struct gs_request *request, const char *name) {
     return number;
 }
 
-int64_t gs_query_score(const struct gs_request *request, const char *name, int64_t absent) {
-    int64_t score = absent;
+int64_t gs_query_score(const struct gs_request *request, const char *name) {
+    int64_t score = 0;
     (void)read_score(gs_query_text(request, name), &score);
     return score;
 }

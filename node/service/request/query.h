@@ -16,8 +16,8 @@ struct gs_slice gs_query_text(const struct gs_request *request, const char *name
 bool gs_query_is(const struct gs_request *request, const char *name, const char *word);
 /* Returns an integer parameter. If it is absent, returns its default in the OpenAPI document, or 0. */
 uint64_t gs_query_uint(const struct gs_request *request, const char *name);
-/* Returns a query parameter that holds a leaderboard score, or `absent` if the request has none. */
-int64_t gs_query_score(const struct gs_request *request, const char *name, int64_t absent);
+/* Returns a query parameter that holds a leaderboard score, or 0 if the request has none. */
+int64_t gs_query_score(const struct gs_request *request, const char *name);
 /* Returns a time parameter in Unix milliseconds, or `absent` if the request has none. */
 uint64_t gs_query_time(const struct gs_request *request, const char *name, uint64_t absent);
 

@@ -4,6 +4,7 @@
 #include "node/base/clock.h"
 #include "node/service/context.h"
 #include "node/service/request/encoding.h"
+#include "node/service/request/members.h"
 #include "node/service/request/message_pack.h"
 #include "node/service/request/text.h"
 
@@ -145,6 +146,14 @@ int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_a
     }
     gs_buffer_close(&value);
     return error;
+}
+
+int gs_request_parse_members(struct gs_request *request, int depth_max, struct gs_arena *arena,
+                             const char *const *names, uint32_t count, struct gs_slice *ret_values,
+                             struct gs_fault *fault) {
+    struct gs_slice body = {0};
+    const int error = gs_request_parse_body(request, depth_max, arena, &body, fault);
+    return error != 0 ? error : gs_members_read(body, "", names, count, ret_values, &fault->problem);
 }
 
 int gs_request_aggregate(struct gs_request *request, struct gs_slice *ret_type, struct gs_slice *ret_id,

@@ -152,6 +152,10 @@ struct gs_slice gs_request_preference(const struct gs_request *request, const ch
  * (globalstate/codec.h). The result is allocated in `arena`, unless an earlier result in request->parsed is reused. */
 int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_arena *arena, struct gs_slice *ret_value,
                           struct gs_fault *fault);
+/* Parses the body likewise, and spreads its members over `ret_values` as gs_members_read does (members.h). */
+int gs_request_parse_members(struct gs_request *request, int depth_max, struct gs_arena *arena,
+                             const char *const *names, uint32_t count, struct gs_slice *ret_values,
+                             struct gs_fault *fault);
 
 /* Reads the aggregate's type and id from a path such as /state/{type}/{id}. The id is skipped if `ret_id` is NULL.
  * Returns GS_EINVAL if a name is invalid. Routing has already checked that the token covers the names

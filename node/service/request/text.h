@@ -12,6 +12,11 @@ static inline struct gs_slice gs_text_slice(const char *text) {
     return gs_slice_make(text, strlen(text));
 }
 
+/* Copies the bytes into `arena`, which must have no budget. The copy's `bytes` are never NULL, even if it is empty. */
+static inline struct gs_slice gs_text_copy(struct gs_arena *arena, struct gs_slice text) {
+    return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
+}
+
 /* gs_buffer_text for a string literal. It is inlined, so that the length and the copy are compiled as constants. */
 static inline __attribute__((always_inline)) void gs_text_append(struct gs_buffer *out, const char *literal) {
     const size_t length = strlen(literal);

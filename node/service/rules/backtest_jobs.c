@@ -33,9 +33,6 @@ void gs_backtest_job_free(struct gs_backtest_job *job) {
 }
 
 void gs_backtest_jobs_end(struct gs_backtest_jobs *jobs) {
-    if (jobs == NULL) {
-        return;
-    }
     pthread_mutex_lock(&jobs->lock);
     jobs->ending = true;
     for (int i = 0; i < GS_BACKTEST_JOBS_RETAINED; i++) {

@@ -34,7 +34,7 @@ struct gs_backtest_job {
 struct gs_backtest_jobs;
 
 struct gs_backtest_jobs *gs_backtest_jobs_new(void);
-/* Cancels all jobs and rejects new ones. NULL is allowed. */
+/* Cancels all jobs and rejects new ones. */
 void gs_backtest_jobs_end(struct gs_backtest_jobs *jobs);
 /* Waits for the jobs' threads, and frees the jobs. All jobs must have been released. NULL is allowed. */
 void gs_backtest_jobs_free(struct gs_backtest_jobs *jobs);

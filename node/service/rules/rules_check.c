@@ -2,6 +2,7 @@
  * responds at once. A long one continues as a job, for GET and DELETE /rules/checks/{id}. Results refer to positions in
  * the log, and their events are filtered for each client as in the feed. */
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/service/access/patterns.h"
 #include "node/service/context.h"
 #include "node/service/handlers.h"
@@ -32,12 +33,10 @@ enum { TYPE, SCHEMA, SINCE, UNTIL, SHOW, MEMBERS };
 static const char *const member_names[MEMBERS] = {"type", "schema", "since", "until", "limit"};
 
 static int read_time(struct gs_slice value, const char *field, uint64_t *ret_ms, struct gs_fault *fault) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
     if (value.length == 0 || gs_value_kind(value) == GS_KIND_NIL) {
         return 0;
     }
-    return gs_value_kind(value) == GS_KIND_STR && gs_time_parse(gs_read_str(&reader, SIZE_MAX), ret_ms) == 0
+    return gs_time_parse(gs_item_text(value), ret_ms) == 0
                ? 0
                : gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a time like 2026-01-31T12:00:00Z");
 }
@@ -79,12 +78,10 @@ static int admit_check(const struct gs_request *request, const struct gs_backtes
 }
 
 static int read_body(struct gs_request *request, struct gs_backtest_job *job, struct gs_fault *fault) {
-    struct gs_slice body = {0};
     struct gs_slice values[MEMBERS] = {{0}};
     struct gs_backtest *backtest = &job->backtest;
     uint64_t limit = LIMIT;
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &job->arena, &body, fault);
-    error = error != 0 ? error : gs_members_read(body, "", member_names, MEMBERS, values, &fault->problem);
+    int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &job->arena, member_names, MEMBERS, values, fault);
     error = error != 0 ? error : read_type(request, values[TYPE], &backtest->type, fault);
     error = error != 0 ? error : read_schema(values[SCHEMA], job, fault);
     error = error != 0 ? error : admit_check(request, job, fault);

@@ -173,7 +173,7 @@ static int write_page(struct gs_request *request, struct gs_response *response, 
         gs_buffer_close(&item);
     }
     if (error == 0 && page->next.length > 0) {
-        cursor = gs_slice_make(gs_arena_copy(&request->arena, page->next.bytes, page->next.length), page->next.length);
+        cursor = gs_text_copy(&request->arena, page->next);
     }
     gs_command_free(command);
     if (error == 0 && cursor.length > 0) {
@@ -232,7 +232,7 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
         against->after.length == 0) { /* of the first page: a later change of the schema fails the write */
         struct gs_slice links = command->result.contradictions.links;
         against->version = command->result.contradictions.version;
-        against->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
+        against->links = gs_text_copy(&request->arena, links);
     }
     if (error == 0) {
         struct gs_slice last = command->result.contradictions.last;
@@ -243,7 +243,7 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
         against->page = 2 * command->result.contradictions.scanned + 1;
         against->page = against->page < SCANNED_AT_ONCE ? against->page : SCANNED_AT_ONCE;
         gs_render_contradictions(&command->result.contradictions, &against->shown);
-        against->after = gs_slice_make(gs_arena_copy(&request->arena, last.bytes, last.length), last.length);
+        against->after = gs_text_copy(&request->arena, last);
     }
     gs_command_free(command);
     return error != 0 || against->complete || against->is_last ? error : gs_step_then(request, scan_page);
@@ -458,7 +458,7 @@ static int compare_with_stored(struct gs_request *request, struct gs_response *r
     const struct gs_slice links = gs_map_get(gs_map_get(gs_contents_of(&state), "state"), GS_SCHEMA_LINKS);
     const struct gs_slice restored = against->plan->restored_links;
     const bool is_unchanged = (restored.length == 0 || gs_slice_compare(restored, links) == 0) && is_same;
-    against->plan->links = gs_slice_make(gs_arena_copy(&request->arena, links.bytes, links.length), links.length);
+    against->plan->links = gs_text_copy(&request->arena, links);
     gs_buffer_close(&state);
     if (is_unchanged) {
         return 0;

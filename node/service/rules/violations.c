@@ -67,7 +67,7 @@ static int show_items(struct page *page, const struct gs_list_result *list, stru
             page->shown++;
         }
         struct gs_slice id = gs_view_id(list->views[i]);
-        page->last = gs_slice_make(gs_arena_copy(&page->request->arena, id.bytes, id.length), id.length);
+        page->last = gs_text_copy(&page->request->arena, id);
         page->examined++;
     }
     return 0;
@@ -122,7 +122,7 @@ static struct gs_slice begin_after(struct gs_request *request) {
     char text[24];
     snprintf(text, sizeof text, "%013llu", (unsigned long long)ms);
     struct gs_slice name = gs_text_slice(text);
-    return gs_slice_make(gs_arena_copy(&request->arena, name.bytes, name.length), name.length);
+    return gs_text_copy(&request->arena, name);
 }
 
 int gs_handle_list_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

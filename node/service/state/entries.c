@@ -26,7 +26,7 @@ int gs_entries_query_read(struct gs_request *request, struct gs_entries_query *q
         const struct gs_slice text = gs_query_text(request, parameter->name);
         arguments[i] = (struct gs_entries_argument){.is_given = text.bytes != NULL, .is_valid = true, .text = text};
         if (text.bytes != NULL && !parameter->is_text) {
-            arguments[i].integer = gs_query_score(request, parameter->name, 0);
+            arguments[i].integer = gs_query_score(request, parameter->name);
         }
     }
     int error = gs_entries_query_parse(arguments, &request->arena, &query->wanted, &fault->problem);

@@ -88,11 +88,9 @@ int gs_handle_get_state_home(struct gs_request *request, struct gs_response *res
 
 static int read_region(struct gs_request *request, struct gs_arena *arena, struct gs_slice *ret_region,
                        struct gs_fault *fault) {
-    struct gs_slice body = {0};
     struct gs_slice value = {0};
     struct gs_reader reader;
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, arena, &body, fault);
-    error = error != 0 ? error : gs_members_read(body, "", member_names, 1, &value, &fault->problem);
+    int error = gs_request_parse_members(request, BODY_DEPTH_MAX, arena, member_names, 1, &value, fault);
     if (error != 0) {
         return error;
     }

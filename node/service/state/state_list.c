@@ -2,6 +2,7 @@
 #include "node/service/handlers.h"
 #include "node/service/history/moment.h"
 #include "node/service/request/query.h"
+#include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
@@ -16,15 +17,11 @@ enum {
     INDEX_POLL_MS = 20
 };
 
-static void copy(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
-    *ret_copy = gs_slice_make(gs_arena_copy(arena, slice.bytes, slice.length), slice.length);
-}
-
 static void copy_where(const struct gs_target *target, struct gs_command *command) {
     struct gs_slice *where = gs_arena_alloc(&command->arena, GS_PARAMETERS_MAX * sizeof *where);
     for (uint32_t i = 0; i < target->parameter_count; i++) {
         if (gs_slice_is(target->parameters[i].name, "where")) {
-            copy(&command->arena, target->parameters[i].value, &where[command->request.list.where_count++]);
+            where[command->request.list.where_count++] = gs_text_copy(&command->arena, target->parameters[i].value);
         }
     }
     command->request.list.where = where;
@@ -38,10 +35,10 @@ static struct gs_command *make_command(const struct gs_request *request, struct 
     command->request.list.count_only = gs_query_is(request, "count", "true");
     command->request.list.ids_only = gs_query_is(request, "ids", "true");
     command->request.list.with_names = gs_query_is(request, "usedNames", "true");
-    copy(&command->arena, type, &command->request.list.type);
-    copy(&command->arena, gs_query_text(request, "cursor"), &command->request.list.after);
-    copy(&command->arena, gs_query_text(request, "prefix"), &command->request.list.prefix);
-    copy(&command->arena, gs_query_text(request, "order"), &command->request.list.order);
+    command->request.list.type = gs_text_copy(&command->arena, type);
+    command->request.list.after = gs_text_copy(&command->arena, gs_query_text(request, "cursor"));
+    command->request.list.prefix = gs_text_copy(&command->arena, gs_query_text(request, "prefix"));
+    command->request.list.order = gs_text_copy(&command->arena, gs_query_text(request, "order"));
     copy_where(&request->target, command);
     return command;
 }

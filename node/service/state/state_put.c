@@ -35,11 +35,6 @@ struct making {
     const struct gs_fault *conflict; /* the rejection of the first attempt; in the request's arena */
 };
 
-static void copy_slice(struct gs_arena *arena, struct gs_slice slice, struct gs_slice *ret_copy) {
-    const void *copy = gs_arena_copy(arena, slice.bytes, slice.length);
-    *ret_copy = gs_slice_make(copy, slice.length);
-}
-
 /* Address and actor. `fault` is filled in on failure. */
 static int make_write(struct gs_request *request, struct gs_command *command, struct making *ret_making,
                       struct gs_fault *fault) {
@@ -56,9 +51,9 @@ static int make_write(struct gs_request *request, struct gs_command *command, st
     *change = (struct gs_write_change){.prefix = "/ops"};
     *write = (struct gs_write){.change_count = 1, .changes = change};
     write->limits = request->budget.account != NULL ? gs_account_limits(request->budget.account) : NULL;
-    copy_slice(arena, type, &change->aggregate_type);
-    copy_slice(arena, id, &change->aggregate_id);
-    copy_slice(arena, request->principal->subject, &write->actor);
+    change->aggregate_type = gs_text_copy(arena, type);
+    change->aggregate_id = gs_text_copy(arena, id);
+    write->actor = gs_text_copy(arena, request->principal->subject);
     command->request.write.writes = write;
     command->request.write.count = 1;
     *ret_making = (struct making){.command = command, .write = write, .change = change};

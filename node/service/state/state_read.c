@@ -45,14 +45,10 @@ static int read_key(const struct gs_request *request, struct gs_slice value, uin
 
 static int read_keys(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     static const char *const names[] = {"aggregates"};
-    struct gs_slice value;
     struct gs_slice member;
     struct gs_reader reader;
     uint32_t count = 0;
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &command->arena, &value, fault);
-    if (error == 0) {
-        error = gs_members_read(value, "", names, 1, &member, &fault->problem);
-    }
+    int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &command->arena, names, 1, &member, fault);
     if (error == 0) {
         error = gs_member_array(member, "", names[0], &reader, &count, &fault->problem);
     }

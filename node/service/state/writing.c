@@ -103,12 +103,10 @@ void gs_etag_name(struct gs_slice tag, char ret_etag[GS_ETAG_SIZE]) {
     snprintf(ret_etag, GS_ETAG_SIZE, "%.*s\"", ours ? (int)length : 2, ours ? (const char *)tag.bytes : "\"?");
 }
 
-static bool strip_weak(struct gs_slice *tag) {
+static void strip_weak(struct gs_slice *tag) {
     if (tag->length >= 2 && tag->bytes[0] == 'W' && tag->bytes[1] == '/') {
         *tag = gs_slice_make(tag->bytes + 2, tag->length - 2);
-        return true;
     }
-    return false;
 }
 
 /* If-Match with several tags. The core compares only one: the tag that the aggregate has now, or else the first. */
@@ -460,8 +458,7 @@ int gs_write_result_fault(struct gs_request *request, const struct gs_write_resu
     fault->awaits_failover = result->awaits_failover;
     if (result->guard != NULL) {
         const struct gs_slice reason = gs_op_reason(result->guard);
-        const void *copy = gs_arena_copy(&request->arena, reason.bytes, reason.length);
-        fault->reason = gs_slice_make(copy, reason.length);
+        fault->reason = gs_text_copy(&request->arena, reason);
     }
     if (result->others != NULL) {
         fault->others = *result->others;

@@ -1,4 +1,5 @@
 /* Creates and shows subscriptions, and retries parked events. */
+#include "node/service/request/text.h"
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
@@ -142,9 +143,8 @@ static bool are_equal(const struct gs_queue_settings *a, const struct gs_queue_s
 
 static int change(struct gs_queue_call *call, struct gs_queue *queue, struct gs_slice document, bool is_new) {
     struct gs_queue_settings settings = {0};
-    const void *copy = gs_arena_copy(&queue->arena, document.bytes, document.length);
-    int error =
-        gs_queue_settings_read(gs_slice_make(copy, document.length), false, &queue->arena, &settings, call->problem);
+    const struct gs_slice copy = gs_text_copy(&queue->arena, document);
+    int error = gs_queue_settings_read(copy, false, &queue->arena, &settings, call->problem);
     if (error != 0) {
         return error;
     }

@@ -40,9 +40,9 @@ struct gs_queues;
 
 /* Creates the region's registry of subscriptions. Borrows `gateway` and `region`. */
 struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region);
-/* Sets the region's retention settings, which are borrowed. `queues` may be NULL. */
+/* Sets the region's retention settings, which are borrowed. */
 void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention);
-/* Tells the background thread that counts the subscriptions' backlogs to stop. NULL is allowed. */
+/* Tells the background thread that counts the subscriptions' backlogs to stop. */
 void gs_queues_end(struct gs_queues *queues);
 /* Waits for the background thread, and frees the registry. No other call may be in progress. NULL is allowed. */
 void gs_queues_free(struct gs_queues *queues);

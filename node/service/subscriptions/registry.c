@@ -1,6 +1,7 @@
 #include "node/service/subscriptions/registry.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/base/system/log.h"
 #include "node/model/truncation.h"
 #include "node/service/subscriptions/losses.h"
@@ -185,9 +186,7 @@ int gs_event_names_read(struct gs_slice value, const char *field, struct gs_aren
     struct gs_event_name *names = gs_arena_alloc(arena, count * sizeof *names + 1);
     for (uint32_t i = 0; i < count; i++) {
         struct gs_slice item = gs_skip_value(&reader);
-        struct gs_reader text;
-        gs_reader_init(&text, item.bytes, item.length);
-        if (gs_value_kind(item) != GS_KIND_STR || !read_event_name(gs_read_str(&text, SIZE_MAX), &names[i])) {
+        if (!read_event_name(gs_item_text(item), &names[i])) {
             char at[GS_PROBLEM_FIELD_MAX];
             snprintf(at, sizeof at, "%s/%u", field, (unsigned)i);
             return gs_problem_set(problem, GS_EINVAL, at, "must be the eventId of an event");
@@ -319,17 +318,15 @@ struct gs_queues *gs_queues_new(struct gs_gateway *gateway, const char *region) 
 }
 
 void gs_queues_set_retention(struct gs_queues *queues, const struct gs_retention *retention) {
-    if (queues != NULL && gs_retention_is_bounded(retention)) {
+    if (gs_retention_is_bounded(retention)) {
         atomic_store(&queues->retention, retention);
         gs_background_hurry(&queues->monitor);
     }
 }
 
 void gs_queues_end(struct gs_queues *queues) {
-    if (queues != NULL) {
-        atomic_store(&queues->ended, true);
-        gs_background_stop(&queues->monitor);
-    }
+    atomic_store(&queues->ended, true);
+    gs_background_stop(&queues->monitor);
 }
 
 void gs_queues_free(struct gs_queues *queues) {

@@ -1,6 +1,7 @@
 #include "node/service/subscriptions/settings.h"
 
 #include "gossip/identity.h"
+#include "node/base/items.h"
 #include "node/base/secret_types.h"
 #include "node/model/command.h"
 #include "node/model/event_types.h"
@@ -18,12 +19,6 @@ enum { TYPES, EVENT_TYPES, REGIONS, FROM, RETRIES, ACK_SECONDS, STORED_IN, AGGRE
 static const char *const names[MEMBERS] = {"types",   "eventTypes", "regions",  "from",
                                            "retries", "ackSeconds", "storedIn", "aggregates"};
 
-static struct gs_slice read_text(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, SIZE_MAX) : (struct gs_slice){0};
-}
-
 static int read_list(struct gs_slice value, const char *field, uint32_t max, bool (*valid)(struct gs_slice),
                      struct gs_arena *arena, struct gs_slice **ret_texts, uint32_t *ret_count,
                      struct gs_problem *problem) {
@@ -40,7 +35,7 @@ static int read_list(struct gs_slice value, const char *field, uint32_t max, boo
     }
     struct gs_slice *texts = gs_arena_alloc(arena, count * sizeof *texts);
     for (uint32_t i = 0; i < count; i++) {
-        texts[i] = read_text(gs_skip_value(&reader));
+        texts[i] = gs_item_text(gs_skip_value(&reader));
         if (!valid(texts[i])) {
             return gs_problem_set(problem, GS_EINVAL, field,
                                   "item %u must be a string of 1 to 128 of the characters A-Z a-z 0-9 _ . : -",
@@ -95,7 +90,7 @@ static int read_members(struct gs_slice value, bool stored, struct gs_slice ret_
 }
 
 static int read_from(struct gs_slice value, struct gs_slice *ret_from, struct gs_problem *problem) {
-    *ret_from = read_text(value);
+    *ret_from = gs_item_text(value);
     if (value.bytes == NULL || gs_slice_is(*ret_from, "now") || gs_slice_is(*ret_from, "start") ||
         gs_reach_is_cursor(*ret_from)) {
         return 0;
@@ -109,7 +104,7 @@ static bool is_region(struct gs_slice name) {
 
 static int read_regions(struct gs_slice value, struct gs_arena *arena, struct gs_queue_settings *settings,
                         struct gs_problem *problem) {
-    settings->own_region = value.bytes != NULL && gs_slice_is(read_text(value), "own");
+    settings->own_region = value.bytes != NULL && gs_slice_is(gs_item_text(value), "own");
     int error = settings->own_region ? 0
                                      : read_list(value, "/regions", GS_QUEUE_NAMES_MAX, is_region, arena,
                                                  &settings->regions, &settings->region_count, problem);

@@ -45,9 +45,7 @@ static int end(const struct gs_queue_call *call, int error, struct gs_response *
 
 static int read_body(struct gs_request *request, const char *const *names, uint32_t count, struct gs_slice *values,
                      struct gs_fault *fault) {
-    struct gs_slice body = {0};
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
-    return error != 0 ? error : gs_members_read(body, "", names, count, values, &fault->problem);
+    return gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, names, count, values, fault);
 }
 
 static int put_subscription(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
