@@ -11,6 +11,7 @@
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/members.h"
 #include "node/core/replica.h"
+#include "node/core/show/trouble.h"
 #include "node/core/state/idempotency.h"
 #include "node/core/state/ledger.h"
 #include "node/core/volatile/volatile.h"
@@ -31,6 +32,7 @@ static void get_suspension_stats(const struct gs_core *core, struct gs_suspensio
 
 void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
     *ret_stats = core->stats;
+    ret_stats->held = gs_quarantine_awaits_return(core) ? 0 : core->stats.held;
     ret_stats->peers = core->peers.count;
     ret_stats->clock_wrong = gs_clocks_are_off(core);
     ret_stats->clock_ahead_ms = gs_clocks_ahead_ms(core);

@@ -436,9 +436,13 @@ static void add_launch(struct list *list) {
            region);
 }
 
+bool gs_quarantine_awaits_return(const struct gs_core *core) {
+    return gs_suspension_must_discard(core) || gs_failure_is_waiting(core);
+}
+
 static void add_held(struct list *list) {
-    if (gs_suspension_must_discard(list->core)) {
-        return; /* the closing of this region's origin waits in quarantine only until the log is truncated */
+    if (gs_quarantine_awaits_return(list->core)) {
+        return;
     }
     for (const struct gs_held *held = gs_quarantine_oldest(list->core); held != NULL; held = held->next) {
         const struct gs_origin_state *origin = gs_registry_find(list->core, &held->origin);
@@ -511,8 +515,10 @@ static bool add_all_untrusted(struct list *list) {
 static void add_rejected(struct list *list, const struct gs_trust_entry *peer) {
     const struct gs_core *core = list->core;
     const struct gs_peer_state *link = gs_members_link(core, &peer->key);
-    const bool is_closed = list->returns && !gs_merge_is_pending(core); /* the heir has closed this region's origin */
-    for (uint32_t i = 0; link != NULL && !is_closed && i < link->spared_count; i++) {
+    /* A suspended region and its peers reject each other's events until it has removed its unreplicated ones. */
+    const bool is_expected = gs_suspension_holds(core, &peer->key) || gs_failure_is_waiting(core) ||
+                             (list->returns && !gs_merge_is_pending(core));
+    for (uint32_t i = 0; link != NULL && !is_expected && i < link->spared_count; i++) {
         const struct gs_origin_state *origin = gs_registry_find(core, &link->spared[i].origin);
         const bool is_rejected =
             origin != NULL && !link->spared[i].forked && strcmp(origin->region, core->origins.self->region) == 0 &&

@@ -28,6 +28,9 @@ struct gs_trouble {
 
 /* Reports up to `max` current health conditions, and returns their number. */
 uint32_t gs_core_troubles(const struct gs_core *core, struct gs_trouble *ret_troubles, uint32_t max);
+/* True while this region is suspended and its state has events that the others have excluded. Their valid events then
+ * wait in quarantine until it returns, which is no condition of its own. */
+bool gs_quarantine_awaits_return(const struct gs_core *core);
 /* True once a region that started empty has caught up, or if all connected peers are empty too. `aim` is the version
  * vector that the region must have stored: pass an empty one at first, and reuse it in later calls. The function sets
  * it to a peer's vector, and replaces it if no connected peer has its events any more. */

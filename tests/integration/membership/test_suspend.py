@@ -16,11 +16,13 @@ from support.builders import Json, assign, increment, op, patch
 from support.cluster import REGIONS, Cluster, Node, assert_equal_digests
 from support.forwarder import Network
 from support.http_client import token
+from support.postgres import Postgres
 from support.waits import wait_for, wait_for_progress
 
 PROGRAM = sys.argv.pop(1)
 EU, US, AP = REGIONS
 PATIENT = {"Wait": "10000"}
+REJECTED_PATIENCE_S = 3  # after which /health lists the condition `rejected`
 ACTIONS = {
     "plan": 'function run(ctx, a) ctx.schedule("hero", a.id, "gift", "gift", a, ctx.now + 3000) end',
     "gift": 'function run(ctx, a) ctx.change("hero", a.id, {{op = "increment", path = "/gifts", by = 1}}) end',
@@ -375,6 +377,28 @@ class FailedStore(Case):
         wait_for(lambda: conditions(ap), lambda: "fenced" not in conditions(ap) and ap.ready())
         wait_for("a write there", lambda: ap.patch("hero/ada", assign("/back", True)).status == 200)
         self.assertEqual(ap.state("hero/ada"), {"level": 3, "back": True})
+
+    def test_a_stopped_database_raises_no_alarm_about_rejected_writes(self) -> None:
+        database = self.enterContext(Postgres())
+        self.begin(GS_SUSPEND_AFTER="5000", DATABASE_URL=database.url())
+        eu, _, ap = self.cluster
+        gold = op("create", "/gold", type="bounded_counter", bound=0, initial=100)
+        wait_for("a write with a home", lambda: ap.patch("hero/ada", gold).status == 200)
+        self.cluster.wait_converged()
+        database.stop()
+        self.assertEqual(ap.patch("hero/ada", increment("/gold", -10)).status, 503)
+        wait_for_progress("the heir spends", lambda: eu.patch("hero/ada", increment("/gold", -1)).status == 200, 60)
+        wait_for("the closing waits", lambda: ap.call("GET", "/quarantine").json["items"])
+        time.sleep(REJECTED_PATIENCE_S + 1)
+        for node in self.cluster:
+            self.assertEqual(conditions(node).keys() & {"held", "rejected"}, set(), node.region)
+            self.assertEqual(node.metric("gs_quarantine_batches"), 0, node.region)
+
+        database.start()
+        wait_for("the return", lambda: eu.status()["suspension"] is None, 60)
+        wait_for("the readiness", ap.ready)
+        assert_equal_digests(*self.cluster)
+        self.assertEqual((ap.state("hero/ada"), ap.call("GET", "/quarantine").json["items"]), ({"gold": 99}, []))
 
 
 if __name__ == "__main__":
