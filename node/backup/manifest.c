@@ -40,13 +40,12 @@ static bool join(const char *folder, const char *name, char ret_path[PATH_MAX]) 
     return length > 0 && length < PATH_MAX;
 }
 
-typedef int (*block_fn)(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]);
+typedef void (*block_fn)(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]);
 
-/* Hashes a file block by block. 0, the visitor's result, or GS_EIO with errno set. */
+/* Hashes a file block by block. 0, or GS_EIO with errno set. */
 static int hash_file(int file, uint8_t *block, block_fn each, void *context, uint64_t *ret_bytes) {
-    int error = 0;
     *ret_bytes = 0;
-    for (uint64_t number = 0; error == 0; number++) {
+    for (uint64_t number = 0;; number++) {
         size_t length = 0;
         ssize_t count = 1;
         while (length < GS_MANIFEST_BLOCK && count > 0) {
@@ -58,14 +57,13 @@ static int hash_file(int file, uint8_t *block, block_fn each, void *context, uin
             return GS_EIO;
         }
         if (length == 0) {
-            break;
+            return 0;
         }
         uint8_t hash[HASH_SIZE];
         (void)crypto_generichash(hash, sizeof hash, block, length, NULL, 0);
-        error = each(context, number, hash);
+        each(context, number, hash);
         *ret_bytes += length;
     }
-    return error;
 }
 
 struct writing {
@@ -76,11 +74,10 @@ struct writing {
     struct gs_problem *problem;
 };
 
-static int write_hash(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]) {
+static void write_hash(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]) {
     struct writing *writing = context;
     (void)number;
     gs_json_hex(writing->out, NULL, hash, HASH_SIZE);
-    return 0;
 }
 
 static int write_file(struct writing *writing, const char *name) {
@@ -99,8 +96,7 @@ static int write_file(struct writing *writing, const char *name) {
     }
     writing->backup->bytes += bytes;
     if (error != 0) {
-        gs_problem_set(writing->problem, error, NULL, "%s: %s", name,
-                       error == GS_EIO ? strerror(errno) : gs_error_message(error));
+        gs_problem_set(writing->problem, error, NULL, "%s: %s", name, strerror(errno));
     }
     if (file >= 0) {
         close(file);
@@ -216,11 +212,11 @@ struct checking {
     uint32_t left;
 };
 
-static int check_block(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]) {
+static void check_block(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]) {
     struct checking *checking = context;
     char text[2 * HASH_SIZE + 1];
     if (checking->left == 0) {
-        return 0; /* The size check reports this. */
+        return; /* The size check reports this. */
     }
     checking->left--;
     struct gs_slice expected = gs_read_str(&checking->blocks, 2 * HASH_SIZE);
@@ -229,7 +225,6 @@ static int check_block(void *context, uint64_t number, const uint8_t hash[HASH_S
         gs_backup_add_finding(checking->backup, "%s is damaged between byte %" PRIu64 " and %" PRIu64, checking->name,
                               number * GS_MANIFEST_BLOCK, (number + 1) * GS_MANIFEST_BLOCK - 1);
     }
-    return 0;
 }
 
 /* A name from a manifest never leads out of the folder. */
@@ -237,7 +232,7 @@ static bool is_plain(const char *name) {
     return name[0] != '\0' && name[0] != '/' && strstr(name, "..") == NULL;
 }
 
-static int check_file(const char *folder, struct gs_slice entry, uint8_t *block, struct gs_backup *backup) {
+static void check_file(const char *folder, struct gs_slice entry, uint8_t *block, struct gs_backup *backup) {
     char name[700], path[PATH_MAX];
     struct gs_slice blocks = gs_map_get(entry, "blocks");
     struct checking checking = {.backup = backup, .name = name};
@@ -248,7 +243,7 @@ static int check_file(const char *folder, struct gs_slice entry, uint8_t *block,
     int file = is_plain(name) && join(folder, name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (file < 0) {
         gs_backup_add_finding(backup, "%s cannot be read: %s", name, strerror(errno));
-        return 0;
+        return;
     }
     if (hash_file(file, block, check_block, &checking, &bytes) != 0) {
         gs_backup_add_finding(backup, "%s cannot be read after byte %" PRIu64 ": %s", name, bytes, strerror(errno));
@@ -258,7 +253,6 @@ static int check_file(const char *folder, struct gs_slice entry, uint8_t *block,
     }
     close(file);
     backup->bytes += bytes;
-    return 0;
 }
 
 static int load(const char *folder, struct gs_buffer *ret_value, struct gs_problem *problem) {
@@ -321,7 +315,7 @@ static int read_manifest(const char *folder, bool checks_files, struct gs_backup
     gs_reader_init(&reader, files.bytes, files.length);
     for (uint32_t left = gs_read_array(&reader, FILES_MAX); checks_files && error == 0 && left > 0 && reader.error == 0;
          left--) {
-        error = check_file(folder, gs_skip_value(&reader), block, ret_backup);
+        check_file(folder, gs_skip_value(&reader), block, ret_backup);
     }
     free(block);
     gs_buffer_close(&value);

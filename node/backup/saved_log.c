@@ -35,7 +35,7 @@ static int visit_records(struct gs_saved_log *log, gs_scanned_record_fn visit, v
     while (error == 0 && fread(&entry, sizeof entry, 1, log->file) == 1) {
         struct gs_arena arena = {0};
         void *bytes = gs_arena_alloc(&arena, entry.length);
-        error = fread(bytes, entry.length, 1, log->file) != 1 ? GS_EIO : error;
+        error = fread(bytes, entry.length, 1, log->file) != 1 ? GS_EIO : 0;
         error = error != 0 ? error : visit(context, gs_slice_make(bytes, entry.length), &entry.end);
         gs_arena_close(&arena);
     }
