@@ -220,7 +220,7 @@ int gs_cli_backup(int argc, char **argv) {
     return status;
 }
 
-static int print_restored(const char *path, const struct gs_restore_options *back, const char *at, bool json) {
+static void print_restored(const char *path, const struct gs_restore_options *back, const char *at, bool json) {
     if (json) {
         struct gs_buffer out = {0};
         gs_json_object(&out, NULL);
@@ -235,7 +235,7 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
         gs_json_end_object(&out);
         gs_print("%.*s\n", (int)out.length, (const char *)out.bytes);
         gs_buffer_close(&out);
-        return 0;
+        return;
     }
     show_warnings("restore", &back->ret_warnings, NULL);
     gs_print("restored from %s; start the node: it fetches newer events from the other regions, and normally begins a "
@@ -256,7 +256,6 @@ static int print_restored(const char *path, const struct gs_restore_options *bac
             "that timeline. In every other region, run:\n    globalstate restore BACKUP --at %s --timeline %s\n",
             back->ret_dropped, at, back->ret_timeline, at, back->ret_timeline);
     }
-    return 0;
 }
 
 static void explain_conversion(const struct gs_backup_location *to, const struct gs_restore_options *back, bool json) {
@@ -295,9 +294,9 @@ static int restore(const char *path, const struct gs_backup_location *to, struct
     if (back.ret_converts) {
         explain_conversion(to, &back, json);
     }
-    const int status = print_restored(path, &back, at, json);
+    print_restored(path, &back, at, json);
     gs_buffer_close(&back.ret_warnings);
-    return status;
+    return 0;
 }
 
 int gs_cli_restore(int argc, char **argv) {

@@ -40,27 +40,25 @@ static bool is_same(const char *a, const char *b) {
     return abbreviated ? strncmp(a, b, length) == 0 : strcmp(a, b) == 0;
 }
 
-typedef int (*entry_fn)(void *context, const char *id, const char *name, uint64_t seq);
+typedef void (*entry_fn)(void *context, const char *id, const char *name, uint64_t seq);
 
-static int visit(const struct gs_region_view *region, struct gs_slice vector, entry_fn each, void *context) {
+static void visit(const struct gs_region_view *region, struct gs_slice vector, entry_fn each, void *context) {
     struct gs_reader reader;
-    int error = 0;
     gs_reader_init(&reader, vector.bytes, vector.length);
     uint32_t count = gs_value_kind(vector) == GS_KIND_MAP ? gs_read_map(&reader, ENTRIES_MAX) : 0;
-    for (; error == 0 && reader.error == 0 && count > 0; count--) {
+    for (; reader.error == 0 && count > 0; count--) {
         char id[GS_ORIGIN_ID_SIZE], name[72];
         struct gs_slice key = gs_read_str(&reader, sizeof name - 1);
         uint64_t seq = gs_read_uint(&reader);
         if (reader.error == 0) {
             snprintf(name, sizeof name, "%.*s", (int)key.length, (const char *)key.bytes);
             read_id(region, name, id, sizeof id);
-            error = each(context, id, name, seq);
+            each(context, id, name, seq);
         }
     }
-    return error;
 }
 
-static int raise_target(void *context, const char *id, const char *name, uint64_t seq) {
+static void raise_target(void *context, const char *id, const char *name, uint64_t seq) {
     struct gs_convergence *convergence = context;
     for (uint32_t i = 0; i < convergence->target_count; i++) {
         struct gs_convergence_target *entry = &convergence->target[i];
@@ -70,7 +68,7 @@ static int raise_target(void *context, const char *id, const char *name, uint64_
                 snprintf(entry->id, sizeof entry->id, "%s", id);
                 snprintf(entry->name, sizeof entry->name, "%s", name);
             }
-            return 0;
+            return;
         }
     }
     gs_array_grow(NULL, &convergence->target, convergence->target_count, &convergence->target_capacity, 16,
@@ -79,7 +77,6 @@ static int raise_target(void *context, const char *id, const char *name, uint64_
     entry->seq = seq;
     snprintf(entry->id, sizeof entry->id, "%s", id);
     snprintf(entry->name, sizeof entry->name, "%s", name);
-    return 0;
 }
 
 static bool is_retired(const struct gs_region_view *region) {
@@ -122,14 +119,14 @@ void gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_v
     const struct gs_region_view *speaker = find_speaker(convergence);
     for (uint32_t i = 0; i < count; i++) {
         if (regions[i].error == 0 && !is_retired(&regions[i])) {
-            (void)visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
+            visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
         }
     }
     struct gs_items peers = list_peers(speaker);
     while (gs_items_next(&peers)) {
         const struct gs_slice peer = peers.value;
         if (!gs_item_is_true(gs_map_get(peer, "retired"))) {
-            (void)visit(speaker, gs_map_get(peer, "vector"), raise_target, convergence);
+            visit(speaker, gs_map_get(peer, "vector"), raise_target, convergence);
         }
     }
 }
@@ -145,11 +142,10 @@ struct search {
     uint64_t seq;
 };
 
-static int look_for(void *context, const char *id, const char *name, uint64_t seq) {
+static void look_for(void *context, const char *id, const char *name, uint64_t seq) {
     struct search *search = context;
     (void)name;
     search->seq = is_same(search->id, id) && seq > search->seq ? seq : search->seq;
-    return 0;
 }
 
 static bool is_closed(const struct gs_region_view *region, const char *id) {
@@ -189,7 +185,7 @@ static void compare(struct gs_convergence *convergence, const struct gs_region_v
     for (uint32_t i = 0; i < convergence->target_count; i++) {
         const struct gs_convergence_target *entry = &convergence->target[i];
         struct search search = {.id = entry->id};
-        (void)visit(region, vector, look_for, &search);
+        visit(region, vector, look_for, &search);
         if (search.seq >= entry->seq || is_closed(region, entry->id)) {
             continue;
         }

@@ -1,5 +1,6 @@
 #include "node/cli/files.h"
 
+#include "node/base/items.h"
 #include "node/base/stray.h"
 
 #include <globalstate/codec.h>
@@ -39,10 +40,6 @@ static int read_bytes(const char *path, size_t max, struct gs_buffer *ret_text, 
     return error;
 }
 
-static struct gs_slice contents(const struct gs_buffer *text) {
-    return gs_slice_make(text->bytes, text->length);
-}
-
 static void shorten(struct gs_buffer *text, size_t length) {
     if (length < text->length) {
         sodium_memzero(text->bytes + length, text->length - length); /* the file may hold a secret */
@@ -54,7 +51,7 @@ static void shorten(struct gs_buffer *text, size_t length) {
  * with LF. */
 static void normalize(struct gs_buffer *text) {
     size_t length = 0;
-    for (struct gs_slice rest = gs_text_skip_mark(contents(text)); rest.length > 0;) {
+    for (struct gs_slice rest = gs_text_skip_mark(gs_contents_of(text)); rest.length > 0;) {
         const uint8_t byte = rest.bytes[0];
         const uint8_t next = rest.length > 1 ? rest.bytes[1] : 0;
         const bool ends_line = byte == '\n' || (byte == '\r' && next != '\n');
@@ -95,8 +92,8 @@ static int refuse_zeros(struct gs_slice text, const char *path, struct gs_proble
 int gs_file_read(const char *path, size_t max, struct gs_buffer *ret_text, struct gs_problem *problem) {
     int error = read_bytes(path, max, ret_text, problem);
     normalize(ret_text);
-    error = error != 0 ? error : gs_text_refuse_wide(contents(ret_text), path, problem);
-    return error != 0 ? error : refuse_zeros(contents(ret_text), path, problem);
+    error = error != 0 ? error : gs_text_refuse_wide(gs_contents_of(ret_text), path, problem);
+    return error != 0 ? error : refuse_zeros(gs_contents_of(ret_text), path, problem);
 }
 
 int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buffer *ret_value,
@@ -105,13 +102,13 @@ int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buf
     struct gs_buffer text = {0};
     struct gs_problem cause = {0};
     int error = gs_file_read(path, max, &text, problem);
-    if (error == 0 && (error = gs_text_parse_json(contents(&text), depth_max, ret_value, &cause)) != 0) {
+    if (error == 0 && (error = gs_text_parse_json(gs_contents_of(&text), depth_max, ret_value, &cause)) != 0) {
         const char *label = strstr(cause.detail, offset_label);
         if (label == NULL) {
             gs_problem_set(problem, error, NULL, "%s is not valid JSON: %s", path, cause.detail);
         } else {
             char *rest = NULL;
-            const struct position at = locate(contents(&text), strtoul(label + strlen(offset_label), &rest, 10));
+            const struct position at = locate(gs_contents_of(&text), strtoul(label + strlen(offset_label), &rest, 10));
             gs_problem_set(problem, error, NULL, "%s is not valid JSON: %.*s (line %zu, column %zu%s%s%s", path,
                            (int)(label - cause.detail), cause.detail, at.line, at.column, rest,
                            error == GS_EDUPKEY ? ": " : "", error == GS_EDUPKEY ? cause.field : "");
@@ -122,7 +119,7 @@ int gs_file_read_json(const char *path, size_t max, int depth_max, struct gs_buf
 }
 
 static void skip_line_end(struct gs_buffer *text) {
-    const struct gs_slice kept = gs_stray_skip(contents(text));
+    const struct gs_slice kept = gs_stray_skip(gs_contents_of(text));
     if (kept.length > 0) {
         memmove(text->bytes, kept.bytes, kept.length);
     }
@@ -137,10 +134,10 @@ int gs_file_read_line(const char *path, struct gs_buffer *ret_text, struct gs_pr
     int error = gs_file_read(path, LINE_FILE_MAX, ret_text, problem);
     if (error == 0 && !gs_utf8_valid(ret_text->bytes, ret_text->length)) {
         error = gs_problem_set(problem, GS_EUTF8, path, "cannot read %s", path);
-        gs_text_explain(contents(ret_text), problem);
+        gs_text_explain(gs_contents_of(ret_text), problem);
     }
     skip_line_end(ret_text);
-    error = error != 0 ? error : refuse_stray(gs_stray_describe(contents(ret_text)), path, problem);
+    error = error != 0 ? error : refuse_stray(gs_stray_describe(gs_contents_of(ret_text)), path, problem);
     gs_buffer_byte(ret_text, '\0');
     return error;
 }
@@ -149,10 +146,10 @@ int gs_file_read_secret(const char *path, struct gs_buffer *ret_secret, struct g
     int error = read_bytes(path, LINE_FILE_MAX, ret_secret, problem);
     /* Random bytes may begin like UTF-16 by chance, so a zero byte must confirm that. */
     if (error == 0 && ret_secret->length > 0 && memchr(ret_secret->bytes, 0, ret_secret->length) != NULL) {
-        error = gs_text_refuse_wide(contents(ret_secret), path, problem);
+        error = gs_text_refuse_wide(gs_contents_of(ret_secret), path, problem);
     }
     skip_line_end(ret_secret);
-    return error != 0 ? error : refuse_stray(gs_stray_describe_secret(contents(ret_secret)), path, problem);
+    return error != 0 ? error : refuse_stray(gs_stray_describe_secret(gs_contents_of(ret_secret)), path, problem);
 }
 
 void gs_secret_close(struct gs_buffer *secret) {
@@ -281,7 +278,7 @@ int gs_trust_read(const char *text, const char *path, struct gs_trust *ret_trust
         if (error != 0) {
             struct gs_problem cause = *problem; /* its field is the line */
             gs_problem_set(problem, error, source, "%s, %s: %s", source, cause.field, cause.detail);
-            gs_text_explain(contents(&lines), problem);
+            gs_text_explain(gs_contents_of(&lines), problem);
         }
     } else if (text == NULL) {
         hide_key(path, error, problem);

@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/cli/progress.h"
 #include "node/cli/refusals.h"
+#include "node/cli/request.h"
 #include "node/cli/sender.h"
 
 #include "gossip/identity.h"
@@ -28,10 +29,6 @@ struct lane {
     uint32_t latency_count, latency_capacity;
     struct gs_problem first;
 };
-
-static void pause_ms(long ms) {
-    nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000}, NULL);
-}
 
 static void record_latency(struct lane *lane, uint64_t us) {
     gs_array_grow(NULL, &lane->latencies_us, lane->latency_count, &lane->latency_capacity, 4096,
@@ -225,7 +222,7 @@ int gs_lanes_run(const struct gs_lanes_config *config, struct gs_lanes_result *r
     }
     while (error == 0 && atomic_load(&done) < config->trace->count) {
         gs_progress_update(&progress, atomic_load(&done));
-        pause_ms(POLL_MS);
+        gs_cli_pause(POLL_MS);
     }
     for (uint32_t i = 0; i < count; i++) {
         gs_sender_close(lanes[i].sender);

@@ -161,12 +161,10 @@ static int name_links(void *context, const struct gs_note_place *notes, const st
     int error = service->config.is_single_region ? gs_own_key_bind(&service->own_key, notes->store, problem) : 0;
     error = error != 0 ? error : read_timeline(service, notes, problem);
     service->has_store_timeline = error == 0;
-    if (error == 0) {
-        set_profile(service, &service->trust);
-    }
     if (error != 0) {
         return error;
     }
+    set_profile(service, &service->trust);
     gs_former_database_record(service->config.data_dir, service->config.database_url);
     *ret_family = describe_family(service);
     *ret_links = gs_timeline_cluster(&cluster, service->timeline);
@@ -270,14 +268,12 @@ static void reload_trust(struct service *service) {
     if (error == 0) {
         error = gs_start_check_identity(&service->config, &service->keys.public_key, &trust, &problem);
     }
-    if (error == 0) {
-        set_profile(service, &trust);
-    }
     if (error != 0) {
         gs_log(GS_LOG_ERROR, "trust_refused", "the trust file was not reloaded: %s", problem.detail);
         gs_trust_close(&trust);
         return;
     }
+    set_profile(service, &trust);
     struct gs_trust old = service->trust;
     service->trust = trust;
     gs_node_set_trust(service->node, &service->trust);

@@ -293,10 +293,10 @@ static int read_layouts(struct survey *survey) {
 }
 
 /* Opens a view for each URL that serves the current shard, and returns their number. */
-static int open_regions(const struct survey *survey, struct gs_region_view *regions) {
+static uint32_t open_regions(const struct survey *survey, struct gs_region_view *regions) {
     const struct gs_shard shard = survey->shards.current;
     bool is_served = shard.count == 0;
-    int count = 0;
+    uint32_t count = 0;
     for (uint32_t i = 0; i < survey->count; i++) {
         is_served = is_served || (survey->sources[i].error == 0 && serves(&survey->sources[i], shard.index));
     }
@@ -342,8 +342,8 @@ static int show_shard(struct survey *survey, struct gs_region_view *regions, uin
 
 static int check_shard(struct survey *survey) {
     struct gs_region_view *regions = calloc(survey->count, sizeof *regions);
-    const int count = open_regions(survey, regions);
-    int status = count > 0 ? show_shard(survey, regions, (uint32_t)count) : 0;
+    const uint32_t count = open_regions(survey, regions);
+    int status = count > 0 ? show_shard(survey, regions, count) : 0;
     if (count == 0 && survey->shards.option != NULL) {
         status = gs_cli_fail("status", "no --url leads to this shard");
     }

@@ -46,7 +46,7 @@ static char *copy_text(struct gs_trace *trace, struct gs_slice text) {
 }
 
 /* The number of an aggregate, given out at first sight. */
-static void number_of(struct reading *reading, struct gs_slice type, struct gs_slice id, uint32_t *ret_number) {
+static uint32_t number_of(struct reading *reading, struct gs_slice type, struct gs_slice id) {
     struct gs_trace *trace = reading->trace;
     reading->text.length = 0;
     gs_buffer_append(&reading->text, type.bytes, type.length);
@@ -55,8 +55,7 @@ static void number_of(struct reading *reading, struct gs_slice type, struct gs_s
     struct gs_slice name = gs_slice_make(reading->text.bytes, reading->text.length);
     struct known_key *known = (struct known_key *)gs_table_find(&reading->keys, name);
     if (known != NULL) {
-        *ret_number = known->number;
-        return;
+        return known->number;
     }
     gs_array_grow(NULL, &trace->keys, trace->key_count, &trace->key_capacity, 1024, sizeof *trace->keys);
     known = gs_arena_alloc(&trace->arena, sizeof *known);
@@ -65,7 +64,7 @@ static void number_of(struct reading *reading, struct gs_slice type, struct gs_s
     keys[trace->key_count] = (struct gs_trace_key){.type = copy_text(trace, type), .id = copy_text(trace, id)};
     *known = (struct known_key){.entry = {.key = gs_slice_make(key, name.length)}, .number = trace->key_count};
     gs_table_insert(&reading->keys, &known->entry);
-    *ret_number = trace->key_count++;
+    return trace->key_count++;
 }
 
 /* The line's object as JSON, without the member `region`. */
@@ -108,7 +107,7 @@ static int add_event(struct reading *reading, struct gs_slice object) {
     if (gs_shard_of(id, reading->shard.count) != reading->shard.index) {
         return 0;
     }
-    number_of(reading, type, id, &event.key);
+    event.key = number_of(reading, type, id);
     reading->text.length = 0;
     write_body(object, &reading->text);
     uint8_t *body = gs_arena_copy(&trace->arena, reading->text.bytes, reading->text.length);

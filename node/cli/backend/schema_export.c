@@ -16,8 +16,7 @@
 struct writer {
     const char *directory;
     struct gs_problem *problem;
-    const struct gs_schema_folder *before; /* what the directory had */
-    bool has_written;                      /* a file of the current type or action */
+    bool has_written; /* a file of the current type or action */
 };
 
 static int make_directory(const char *path, struct gs_problem *problem) {
@@ -37,16 +36,16 @@ static int write_file(struct writer *writer, char *path, struct gs_slice text) {
     return error != 0 ? error : gs_file_replace(path, text.bytes, text.length, writer->problem);
 }
 
-/* If `text` is NULL, the file is removed, because applying it would add the source again. */
-static int update_file(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, const char *suffix,
-                       const struct gs_slice *text) {
+/* `source` is a string value. If it is absent, the file is removed, because applying it would add the source again. */
+static int write_source(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, struct gs_slice source) {
+    const struct gs_slice text = gs_item_text(source);
     struct gs_buffer present = {0};
     char path[PATH_MAX];
-    int error = gs_schema_folder_path(writer->directory, kind, name, suffix, path, writer->problem);
+    int error = gs_schema_folder_path(writer->directory, kind, name, ".lua", path, writer->problem);
     if (error != 0) {
         return error;
     }
-    if (text == NULL) {
+    if (source.length == 0) {
         const bool is_removed = unlink(path) == 0;
         writer->has_written = writer->has_written || is_removed;
         return is_removed || errno == ENOENT
@@ -54,15 +53,9 @@ static int update_file(struct writer *writer, enum gs_file_kind kind, struct gs_
                    : gs_problem_set(writer->problem, GS_EIO, NULL, "cannot remove %s: %s", path, strerror(errno));
     }
     const bool is_equal = gs_file_read(path, GS_SCHEMA_FILE_BYTES_MAX, &present, NULL) == 0 &&
-                          gs_schema_text_same_source(gs_contents_of(&present), *text);
+                          gs_schema_text_same_source(gs_contents_of(&present), text);
     gs_buffer_close(&present);
-    return is_equal ? 0 : write_file(writer, path, *text);
-}
-
-/* `source` is a string value, or absent. */
-static int write_source(struct writer *writer, enum gs_file_kind kind, struct gs_slice name, struct gs_slice source) {
-    const struct gs_slice text = gs_item_text(source);
-    return update_file(writer, kind, name, ".lua", source.length > 0 ? &text : NULL);
+    return is_equal ? 0 : write_file(writer, path, text);
 }
 
 /* Writes the Lua files, and removes their members from `rest`. */
@@ -232,7 +225,7 @@ int gs_schema_export(const char *directory, const struct gs_schema_folder *store
         written += writer.has_written ? 1 : 0;
     }
     for (uint32_t i = 0; i < stored->count && error == 0; i++) {
-        struct writer writer = {.directory = directory, .problem = problem, .before = &before};
+        struct writer writer = {.directory = directory, .problem = problem};
         error = write_definition(&writer, &stored->files[i]);
         written += writer.has_written ? 1 : 0;
     }

@@ -279,8 +279,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                                              [GS_ACTION_KEYS_INTEGER] = GS_LINT_KEYS_INTEGER};
     struct gs_action_definition action;
     struct gs_problem problem = {0};
-    int error = gs_action_definition_read(file->definition, &linter->arena, &action, &problem);
-    if (error != 0) {
+    if (gs_action_definition_read(file->definition, &linter->arena, &action, &problem) != 0) {
         return 0;
     }
     struct gs_lint lint = {.source = action.source,
@@ -293,7 +292,7 @@ static int lint_action(struct linter *linter, const struct gs_schema_file *file)
                            .has_column = has_column,
                            .context = linter};
     describe(&action.arguments, action.players, &linter->arena, &lint.arguments);
-    error = error != 0 ? error : lint_source(linter, file, &lint);
+    const int error = lint_source(linter, file, &lint);
     return error != 0 || !action.players || lint.accepts_arguments
                ? error
                : lint_declarations(linter, file, &action.arguments, &lint);

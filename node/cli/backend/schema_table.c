@@ -659,12 +659,10 @@ void gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_f
     }
     error = error != 0 ? error : read_file(&reader);
     error = error != 0 ? error : build(&reader, &folder->arena, table);
-    if (error == 0) {
-        add_locations(&reader, path, &folder->arena, table);
-    }
     if (error != 0) {
         describe(&reader, error, &folder->arena, table);
     } else {
+        add_locations(&reader, path, &folder->arena, table);
         check_layout(&reader);
         add_notes(&reader);
         find_bits(&reader, &folder->arena, table);
@@ -683,7 +681,7 @@ static int find_page(void *context, uint32_t number, struct gs_slice *ret_bytes)
     return 0;
 }
 
-int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uint32_t index, struct gs_slice row),
+int gs_schema_table_visit(struct gs_slice image, void (*visit)(void *context, uint32_t index, struct gs_slice row),
                           void *context) {
     struct gs_data_table table = {.page = find_page, .context = &image, .page_count = count_pages(image)};
     struct gs_buffer row = {0};
@@ -691,17 +689,18 @@ int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uin
     for (uint32_t i = 0; error == 0 && i < table.row_count; i++) {
         row.length = 0;
         error = gs_data_table_row(&table, NULL, i, &row);
-        error = error != 0 ? error : visit(context, i, gs_contents_of(&row));
+        if (error == 0) {
+            visit(context, i, gs_contents_of(&row));
+        }
     }
     gs_buffer_close(&row);
     gs_data_table_close(&table);
     return error;
 }
 
-static int write_row(void *out, uint32_t index, struct gs_slice row) {
+static void write_row(void *out, uint32_t index, struct gs_slice row) {
     gs_buffer_text(out, index > 0 ? ",\n  " : "\n  ");
     gs_json_write(row, out);
-    return 0;
 }
 
 int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out) {

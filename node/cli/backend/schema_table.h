@@ -12,8 +12,8 @@
 void gs_schema_table_read(const char *path, size_t bytes_max, struct gs_schema_folder *folder,
                           struct gs_schema_table *table);
 
-/* Calls `visit` for each row of an image, in order. Returns 0, GS_EFORMAT or the first error of `visit`. */
-int gs_schema_table_visit(struct gs_slice image, int (*visit)(void *context, uint32_t index, struct gs_slice row),
+/* Calls `visit` for each row of an image, in order. Returns 0 or GS_EFORMAT. */
+int gs_schema_table_visit(struct gs_slice image, void (*visit)(void *context, uint32_t index, struct gs_slice row),
                           void *context);
 /* Appends the rows of an image as a JSON array, with a line for each. Returns 0 or GS_EFORMAT. */
 int gs_schema_table_write_json(struct gs_slice image, struct gs_buffer *out);

@@ -62,30 +62,28 @@ static void record(struct survey *survey, enum type type) {
 }
 
 /* Records the members of a map, or the elements of a list, whose own name is `survey->name`. */
-static int see_items(struct survey *survey, struct gs_slice container) {
+static void see_items(struct survey *survey, struct gs_slice container) {
     const size_t length = survey->name.length;
-    int error = 0;
-    for (struct gs_items each = gs_items_of(container); error == 0 && gs_items_next(&each);) {
+    for (struct gs_items each = gs_items_of(container); gs_items_next(&each);) {
         const enum gs_kind kind = gs_value_kind(each.value);
         gs_buffer_text(&survey->name, !each.is_map ? "[]" : length > 0 ? "." : "");
         gs_buffer_append(&survey->name, each.name.bytes, each.name.length);
         if (kind != GS_KIND_NIL && survey->name.length != 0) {
             record(survey, type_of(kind));
         }
-        error = see_items(survey, each.value);
+        see_items(survey, each.value);
         survey->name.length = length;
     }
-    return error;
 }
 
-static int see_row(void *context, uint32_t index, struct gs_slice row) {
+static void see_row(void *context, uint32_t index, struct gs_slice row) {
     struct survey *survey = context;
     const struct gs_slice id = gs_map_get(row, "id");
     struct gs_reader reader;
     gs_reader_init(&reader, id.bytes, id.length);
     survey->had_own_ids |= survey->side == BEFORE && gs_read_int(&reader) != (int64_t)index + 1;
     survey->row = index;
-    return see_items(survey, row);
+    see_items(survey, row);
 }
 
 static void begin_message(const struct gs_schema_table *table, const struct column *column) {

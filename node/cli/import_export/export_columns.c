@@ -87,14 +87,14 @@ static uint32_t find(struct gs_export_columns *columns, const char *pointer) {
     return columns->count;
 }
 
-static void find_or_add(struct gs_export_columns *columns, const char *pointer, uint32_t *ret_column) {
+static uint32_t find_or_add(struct gs_export_columns *columns, const char *pointer) {
     uint32_t column = find(columns, pointer);
     if (column == columns->count) {
         gs_array_grow(NULL, &columns->columns, columns->count, &columns->capacity, 64, sizeof *columns->columns);
         columns->columns[column] = (struct gs_export_column){.pointer = strdup(pointer)};
         columns->count++;
     }
-    *ret_column = column;
+    return column;
 }
 
 static void append_name(struct gs_buffer *pointer, struct gs_slice name) {
@@ -124,16 +124,6 @@ struct walk {
     bool may_add; /* missing columns may be added */
 };
 
-/* The column of a field of the root; false if it has none, so that its members have. */
-static void take_root(struct walk *walk, uint32_t *ret_root) {
-    const char *pointer = (const char *)walk->pointer.bytes;
-    if (walk->may_add) {
-        find_or_add(walk->columns, pointer, ret_root);
-    } else {
-        *ret_root = find(walk->columns, pointer);
-    }
-}
-
 static void visit_members(struct walk *walk, struct gs_slice map, uint32_t root) {
     struct gs_reader reader;
     size_t begin = walk->pointer.length;
@@ -145,7 +135,8 @@ static void visit_members(struct walk *walk, struct gs_slice map, uint32_t root)
         append_name(&walk->pointer, name);
         gs_buffer_byte(&walk->pointer, '\0');
         if (begin == 0) {
-            take_root(walk, &root);
+            const char *pointer = (const char *)walk->pointer.bytes;
+            root = walk->may_add ? find_or_add(walk->columns, pointer) : find(walk->columns, pointer);
         }
         const struct gs_export_columns *columns = walk->columns;
         bool is_whole = begin == 0 && root < columns->count && columns->columns[root].is_whole;
@@ -160,12 +151,11 @@ static void visit_members(struct walk *walk, struct gs_slice map, uint32_t root)
 }
 
 static void see(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value) {
-    uint32_t column = 0;
     if (columns->columns[root].is_whole) {
         columns->columns[root].kinds |= kind_of(&columns->columns[root], columns->style, value);
         return;
     }
-    find_or_add(columns, pointer, &column);
+    const uint32_t column = find_or_add(columns, pointer);
     if (!columns->columns[column].is_used && column != root) {
         columns->columns[root].parts++;
         columns->columns[root].is_whole = columns->columns[root].parts > PARTS_MAX;

@@ -46,9 +46,8 @@ struct exporting {
     struct gs_export_columns columns;
 };
 
-static int complain(const struct exporting *exporting, int error) {
-    (void)exporting;
-    return gs_cli_fail("export-state", "%s", error == GS_EIO ? strerror(errno) : gs_error_message(error));
+static int complain(void) {
+    return gs_cli_fail("export-state", "%s", strerror(errno));
 }
 
 /* Takes one pass, because each lookup would skip the state again. A state without fields becomes {"gs.empty":true},
@@ -100,7 +99,7 @@ static int spool(struct exporting *exporting, struct gs_slice id, struct gs_slic
     if (fwrite(lengths, sizeof lengths, 1, exporting->kept) != 1 ||
         fwrite(id.bytes, id.length, 1, exporting->kept) != 1 ||
         fwrite(state.bytes, state.length, 1, exporting->kept) != 1) {
-        return complain(exporting, GS_EIO);
+        return complain();
     }
     return 0;
 }
@@ -224,7 +223,7 @@ static int write_table(struct exporting *exporting) {
     }
     gs_buffer_close(&out);
     gs_buffer_close(&item);
-    return error != 0 ? complain(exporting, error) : 0;
+    return error != 0 ? complain() : 0;
 }
 
 struct output {
@@ -259,8 +258,7 @@ static int write_type(struct exporting *exporting, const struct output *output) 
     }
     exporting->has_homes = false;
     exporting->kept = exporting->is_table ? tmpfile() : NULL;
-    int status =
-        exporting->is_table && exporting->kept == NULL ? complain(exporting, GS_EIO) : in_each_shard(exporting, fetch);
+    int status = exporting->is_table && exporting->kept == NULL ? complain() : in_each_shard(exporting, fetch);
     status = status == 0 && exporting->is_table ? write_table(exporting) : status;
     bool is_written = fflush(exporting->out) == 0 && ferror(exporting->out) == 0;
     is_written = (exporting->path == NULL || fclose(exporting->out) == 0) && is_written;

@@ -153,7 +153,6 @@ static void report_failures(const struct gs_event_group *list, struct gs_rollbac
  * the second round only asks for the consequences. A second preview is printed only if it differs from the first. */
 static int run_pass(struct command *command, bool is_dry_run) {
     struct gs_rollback_run run = {.options = &command->options,
-                                  .found = &command->found,
                                   .is_dry_run = is_dry_run,
                                   .report.keeps_json = command->wants_json,
                                   .bulk.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -249,7 +248,7 @@ static int cancel_found(struct command *command) {
 
 /* Returns true if an event depends on the matches, or if the search fails. */
 static bool may_have_dependents(struct command *command) {
-    struct gs_rollback_run run = {.options = &command->options, .found = &command->found};
+    struct gs_rollback_run run = {.options = &command->options};
     while (gs_shards_next(&command->shards)) {
         if (command->found.shards[command->shards.current.index].matches.count > 0) {
             gs_shards_record(&command->shards, gs_rollback_trace(&command->shards, &command->found, &run));

@@ -25,7 +25,6 @@ struct gs_rollback_options {
 /* The state that the groups of one pass share. Pointers are borrowed. */
 struct gs_rollback_run {
     const struct gs_rollback_options *options;
-    const struct gs_found_events *found;
     bool is_dry_run;
     bool is_later_round;
     struct gs_bulk bulk; /* its lock guards `digest` and `report` */

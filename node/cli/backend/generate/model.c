@@ -406,19 +406,17 @@ int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret
             error = build_action(file, &model.args[at], &model.results[at], arena, problem);
         }
     }
-    for (; model.table_count < folder->table_count && error == 0; model.table_count++) {
-        build_row(&folder->tables[model.table_count], &model.tables[model.table_count], arena);
-    }
-    if (error == 0) {
-        name_fields(model.tables, model.table_count, arena);
-        name_fields(model.types, model.type_count, arena);
-        name_fields(model.args, model.action_count, arena);
-        name_fields(model.results, model.action_count, arena);
-    }
     if (error != 0) {
         *ret_failed = file;
         return error;
     }
+    for (; model.table_count < folder->table_count; model.table_count++) {
+        build_row(&folder->tables[model.table_count], &model.tables[model.table_count], arena);
+    }
+    name_fields(model.tables, model.table_count, arena);
+    name_fields(model.types, model.type_count, arena);
+    name_fields(model.args, model.action_count, arena);
+    name_fields(model.results, model.action_count, arena);
     *ret_model = model;
     return 0;
 }
