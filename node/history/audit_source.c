@@ -1,5 +1,6 @@
 #include "node/history/audit_source.h"
 
+#include "node/base/items.h"
 #include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
 #include "node/model/internal_types.h"
@@ -7,10 +8,6 @@
 #include <stdio.h>
 
 enum { SLICE_WORK = 8192 /* records and changes that one call reads */ };
-
-static struct gs_slice text(const char *string) {
-    return gs_slice_make(string, strlen(string));
-}
 
 static bool is_for_clients(struct gs_slice type) {
     const size_t length = strlen(GS_HOME_PREFIX);
@@ -31,8 +28,8 @@ static void derive_entry(struct gs_audit *audit, const gs_origin *origin, const 
     struct gs_audit_entry entry = {.kind = GS_AUDIT_WRITE,
                                    .time_ms = gs_hlc_ms(event->clock),
                                    .subject = event->actor,
-                                   .address = text("unknown"),
-                                   .action = text(action),
+                                   .address = gs_characters_of("unknown"),
+                                   .action = gs_characters_of(action),
                                    .status = 200,
                                    .request_id = gs_slice_make(id.bytes, id.length)};
     for (const struct gs_event_change *on = event->changes; on < event->changes + event->change_count; on++) {
@@ -40,7 +37,7 @@ static void derive_entry(struct gs_audit *audit, const gs_origin *origin, const 
             (void)snprintf(path, sizeof path, GS_AUDIT_AGGREGATES "%.*s/%.*s", (int)on->aggregate_type.length,
                            (const char *)on->aggregate_type.bytes, (int)on->aggregate_id.length,
                            (const char *)on->aggregate_id.bytes);
-            entry.target = text(path);
+            entry.target = gs_characters_of(path);
             gs_audit_add_derived(audit, &entry);
             entry.is_reference = true;
         }

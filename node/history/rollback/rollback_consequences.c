@@ -575,22 +575,16 @@ static int advance_last(struct search *search, enum gs_role role, bool stays) {
     if (stays && !gs_strand_peek(strand)->is_canceled) {
         role = role == GS_ROLE_DEPENDENT ? GS_ROLE_KEPT : GS_ROLE_NONE;
     }
-    int error = pass(search, strand, role);
-    const bool has_ended = strand->next == strand->count;
-    if (error == 0) {
-        if (has_ended) {
-            add_ending(search->found, &strand->ending);
-        } else {
-            gs_array_grow(NULL, &queue->items, queue->count, &queue->capacity, 16, sizeof *queue->items);
-        }
-    }
+    const int error = pass(search, strand, role);
     if (error != 0) {
         return error;
     }
     search->group_count--;
-    if (has_ended) {
+    if (strand->next == strand->count) {
+        add_ending(search->found, &strand->ending);
         gs_strand_free(strand);
     } else {
+        gs_array_grow(NULL, &queue->items, queue->count, &queue->capacity, 16, sizeof *queue->items);
         heap_sift_up(queue, queue->count++, (struct queued){gs_strand_peek(strand)->moment, strand});
     }
     return 0;

@@ -108,11 +108,11 @@ int gs_window_make_base(const struct gs_window *window, struct gs_aggregate **re
 int gs_window_begin_twin(struct gs_window *window, const struct gs_rollback_goal *goal, struct gs_twin **ret_twin) {
     struct gs_aggregate *base = NULL;
     int error = gs_window_make_base(window, &base);
-    struct gs_twin *twin = error == 0 ? gs_twin_new(base, find_schema, window) : NULL;
-    if (twin == NULL) {
+    if (error != 0) {
         gs_aggregate_free(base);
         return error;
     }
+    struct gs_twin *twin = gs_twin_new(base, find_schema, window);
     *ret_twin = twin;
     /* Only the twin of an earlier rollback shows which list elements that rollback restored. */
     uint64_t retraced = 0;

@@ -37,11 +37,10 @@ int gs_delta_keep(const struct gs_delta *delta, struct gs_arena *arena, struct g
     struct gs_reader reader;
     (void)gs_origin_table_intern(&table, &delta->origin);
     int error = gs_delta_encode(delta, &table, &encoded);
-    const void *copy = error == 0 ? gs_arena_copy(arena, encoded.bytes, encoded.length) : NULL;
     *ret_copy = (struct gs_delta){.origin = delta->origin, .seq = delta->seq, .clock = delta->clock};
     *bytes += encoded.length;
-    if (copy != NULL) {
-        gs_reader_init(&reader, copy, encoded.length);
+    if (error == 0) {
+        gs_reader_init(&reader, gs_arena_copy(arena, encoded.bytes, encoded.length), encoded.length);
         error = gs_delta_decode(&reader, &table, arena, ret_copy);
     }
     gs_buffer_close(&encoded);
