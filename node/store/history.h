@@ -18,7 +18,6 @@ struct gs_event_rows;
 struct gs_history_reader;
 struct gs_kept_visitor;
 struct gs_publishing_cache;
-struct gs_split_part;
 struct gs_split_state;
 
 /* The log is complete after the position `base`, up to and including `last`. */
@@ -107,10 +106,9 @@ struct gs_history_methods {
      * which the caller must end after an error. NULL if the engine writes nothing to a disk. */
     int (*visit_kept)(struct gs_history_reader *reader, const struct gs_log_span *span,
                       const struct gs_kept_visitor *visitor, struct gs_problem *problem);
-    /* Like `read` and `read_part` in split.h, with their errors. `split` also reads a store of an earlier release. NULL
-     * (both) if the engine writes nothing to a disk. */
+    /* Like `read` in split.h, with its errors, but also for a store of an earlier release. NULL if the engine writes
+     * nothing to a disk. */
     int (*split)(struct gs_history_reader *reader, struct gs_split_state *ret_state);
-    int (*split_part)(struct gs_history_reader *reader, uint64_t number, struct gs_split_part *part);
 
     void (*close)(struct gs_history_reader *reader); /* frees it */
 };

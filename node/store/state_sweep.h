@@ -20,13 +20,16 @@ struct gs_state_key {
     uint64_t version;
 };
 
-/* Receives the key of one checkpointed state. The key is valid only during the call. */
-typedef int (*gs_state_key_fn)(void *context, const struct gs_state_key *key);
+struct gs_state_page {
+    struct gs_arena names;
+    struct gs_state_key keys[GS_STATE_PAGE_KEYS];
+    uint32_t count;
+};
 
 struct gs_state_sweep_methods {
-    /* Visits the keys of up to GS_STATE_PAGE_KEYS checkpointed states in order, starting at the first key that is not
-     * less than `from`. */
-    int (*list)(struct gs_store *store, const struct gs_state_key *from, gs_state_key_fn visit, void *context);
+    /* Adds the keys of up to GS_STATE_PAGE_KEYS checkpointed states to `page` in order, starting at the first key that
+     * is not less than `from`. */
+    int (*list)(struct gs_store *store, const struct gs_state_key *from, struct gs_state_page *page);
     /* Deletes the row if it does not match its hash. Adds the size of the state to `*bytes`. */
     int (*drop_if_damaged)(struct gs_store *store, const struct gs_state_key *key, size_t *bytes, bool *ret_dropped);
     /* Deletes these states in one transaction, which a crash may undo. Their pieces are left to `sweep_pieces`. */
@@ -36,14 +39,10 @@ struct gs_state_sweep_methods {
     int (*prepare_pruning)(struct gs_store *store, struct gs_shard own, uint64_t *cursor, bool *ret_done);
 };
 
-struct gs_state_page {
-    struct gs_arena names;
-    struct gs_state_key keys[GS_STATE_PAGE_KEYS];
-    uint32_t count;
-};
-
 /* Copies the result of `list` into a zeroed page, which stays empty if the engine has no such method. The caller closes
  * `page->names`, also after an error. */
 int gs_state_page_read(struct gs_store *store, const struct gs_state_key *from, struct gs_state_page *page);
+/* For the engines: appends a copy of `key` to a page that is not full. */
+void gs_state_page_add(struct gs_state_page *page, const struct gs_state_key *key);
 
 #endif

@@ -3,6 +3,7 @@
 #include "gossip/actor.h"
 #include "node/base/id_subjects.h"
 #include "node/model/actor.h"
+#include "node/store/sqlite/values.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -250,16 +251,12 @@ void gs_audit_blocks_trim(struct gs_audit_blocks *blocks) {
 
 /* --- Searching --- */
 
-static int64_t clamp(uint64_t number) {
-    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
-}
-
 int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_query *query, struct gs_audit_run range,
                          int64_t *ret_number) {
     sqlite3_stmt *find = blocks->statements[FIND];
     const int64_t first =
         blocks->covered / GS_AUDIT_BLOCK > range.first ? blocks->covered / GS_AUDIT_BLOCK : range.first;
-    const int64_t numbers[] = {range.last, first, clamp(query->since_ms), clamp(query->until_ms),
+    const int64_t numbers[] = {range.last, first, gs_sqlite_clamp(query->since_ms), gs_sqlite_clamp(query->until_ms),
                                query->kind >= 0 ? INT64_C(1) << query->kind : INT64_MAX};
     size_t stem = query->target.length > 0 ? stem_of(query->target, query->target.length) : 0;
     int result = bind(blocks, FIND, numbers, 5);

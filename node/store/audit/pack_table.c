@@ -2,6 +2,7 @@
 
 #include "node/model/actor.h"
 #include "node/store/audit/blocks.h"
+#include "node/store/sqlite/values.h"
 
 #include <assert.h>
 #include <string.h>
@@ -28,35 +29,20 @@ static const char *const texts[STATEMENTS] = {
     [DROP] = "DELETE FROM audit_packs WHERE first = ?1",
 };
 
-/* Binds the numbers and steps once. The caller resets the statement. */
-static int step(sqlite3_stmt *statement, const int64_t *numbers, int count) {
-    int result = SQLITE_OK;
-    for (int i = 0; i < count && result == SQLITE_OK; i++) {
-        result = sqlite3_bind_int64(statement, i + 1, numbers[i]);
-    }
-    return result == SQLITE_OK ? sqlite3_step(statement) : result;
-}
-
 static int run(sqlite3_stmt *statement, const int64_t *numbers, int count) {
-    int result = step(statement, numbers, count);
-    (void)sqlite3_reset(statement);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK */
+    int result = gs_sqlite_step(statement, numbers, count);
+    gs_sqlite_release(statement);
     return result == SQLITE_DONE ? SQLITE_OK : result;
 }
 
 static struct gs_slice entries_of(sqlite3_stmt *row) {
-    const void *bytes = sqlite3_column_blob(row, 2);
-    return gs_slice_make(bytes, (size_t)sqlite3_column_bytes(row, 2));
-}
-
-static int64_t clamp(uint64_t number) {
-    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
+    return gs_sqlite_bytes(row, 2);
 }
 
 /* --- writing --- */
 
 static void append(struct gs_audit_open_pack *pack, const struct gs_audit_packed *packed) {
-    const int64_t time_ms = clamp(packed->entry.time_ms);
+    const int64_t time_ms = gs_sqlite_clamp(packed->entry.time_ms);
     if (pack->bytes.length == 0) {
         memset(&pack->cursor, 0, sizeof pack->cursor);
         pack->first = (int64_t)packed->number;
@@ -105,7 +91,7 @@ static void copy_retained(struct gs_slice bytes, int64_t before_ms, struct gs_au
     struct gs_audit_pack_cursor cursor = {0};
     struct gs_audit_packed packed;
     while (bytes.length > 0 && gs_audit_pack_read(&cursor, &bytes, &packed) == 0) {
-        if (clamp(packed.entry.time_ms) >= before_ms) {
+        if (gs_sqlite_clamp(packed.entry.time_ms) >= before_ms) {
             append(to, &packed);
         }
     }
@@ -115,7 +101,7 @@ static void copy_retained(struct gs_slice bytes, int64_t before_ms, struct gs_au
 static int trim_oldest(struct gs_audit_packs *packs, int64_t before_ms) {
     sqlite3_stmt *oldest = packs->statements[OLDEST];
     struct gs_audit_open_pack rest = {0};
-    int result = step(oldest, &before_ms, 1);
+    int result = gs_sqlite_step(oldest, &before_ms, 1);
     const int64_t first = result == SQLITE_ROW ? sqlite3_column_int64(oldest, 0) : 0;
     if (result == SQLITE_ROW && sqlite3_column_int64(oldest, 1) >= before_ms) {
         copy_retained(entries_of(oldest), before_ms, &rest);
@@ -167,7 +153,7 @@ int gs_audit_packs_blank(struct gs_audit_packs *packs, struct gs_erased *erased,
     int result = SQLITE_OK;
     while (result == SQLITE_OK) {
         struct gs_audit_open_pack copy = {0};
-        result = step(newest, (const int64_t[]){block * GS_AUDIT_BLOCK, end, INT64_MIN, INT64_MAX}, 4);
+        result = gs_sqlite_step(newest, (const int64_t[]){block * GS_AUDIT_BLOCK, end, INT64_MIN, INT64_MAX}, 4);
         const bool has_changed =
             result == SQLITE_ROW && copy_blanked(entries_of(newest), erased, &copy, ret_is_damaged);
         copy.first = end = result == SQLITE_ROW ? sqlite3_column_int64(newest, 0) : end;
@@ -200,7 +186,7 @@ static bool is_match(const struct gs_audit_query *query, const struct gs_audit_e
            (query->subject.length == 0 || gs_actor_has_name(entry->subject, query->subject));
 }
 
-static int add_match(struct gs_audit_matches *matches, struct gs_audit_packed packed) {
+static void add_match(struct gs_audit_matches *matches, struct gs_audit_packed packed) {
     struct gs_audit_entry *entry = &packed.entry;
     struct gs_slice *const members[] = {&entry->subject, &entry->address, &entry->action,
                                         &entry->target,  &entry->code,    &entry->request_id};
@@ -209,24 +195,22 @@ static int add_match(struct gs_audit_matches *matches, struct gs_audit_packed pa
     }
     gs_arena_grow(&matches->arena, (void *)&matches->entries, matches->count, &matches->capacity, 16, sizeof packed);
     matches->entries[matches->count++] = packed;
-    return SQLITE_OK;
 }
 
 static int read_matches(struct gs_slice bytes, const struct gs_audit_query *query, int64_t end,
                         struct gs_audit_matches *matches) {
     struct gs_audit_pack_cursor cursor = {0};
-    int result = SQLITE_OK;
-    for (int count = 0; result == SQLITE_OK && bytes.length > 0; count++) {
+    for (int count = 0; bytes.length > 0; count++) {
         struct gs_audit_packed packed;
         if (count == GS_AUDIT_BLOCK || gs_audit_pack_read(&cursor, &bytes, &packed) != 0) {
             return SQLITE_CORRUPT;
         }
         if ((int64_t)packed.number < end && is_match(query, &packed.entry) &&
             (packed.count > 0 || gs_audit_query_has_references(query))) {
-            result = add_match(matches, packed);
+            add_match(matches, packed);
         }
     }
-    return result;
+    return SQLITE_OK;
 }
 
 int gs_audit_packs_find(struct gs_audit_packs *packs, const struct gs_audit_query *query, int64_t from, int64_t *end,
@@ -236,7 +220,9 @@ int gs_audit_packs_find(struct gs_audit_packs *packs, const struct gs_audit_quer
     gs_arena_close(&matches->arena);
     *matches = (struct gs_audit_matches){0};
     while (result == SQLITE_OK && matches->count == 0 && *end > from) {
-        result = step(newest, (const int64_t[]){from, *end, clamp(query->since_ms), clamp(query->until_ms)}, 4);
+        result = gs_sqlite_step(
+            newest, (const int64_t[]){from, *end, gs_sqlite_clamp(query->since_ms), gs_sqlite_clamp(query->until_ms)},
+            4);
         if (result == SQLITE_ROW) {
             result = read_matches(entries_of(newest), query, *end, matches);
             *end = sqlite3_column_int64(newest, 0);

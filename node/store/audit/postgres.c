@@ -256,7 +256,6 @@ static int write_plain(struct postgres_engine *engine, const struct gs_audit_row
     }
     struct gs_buffer entries = {0};
     struct sums sums = {0};
-    int error = GS_ESTORE;
     for (const struct gs_audit_row *row = first; row != NULL; row = row->next) {
         engine->trimmed_ms = row->kept.time_ms < engine->trimmed_ms ? row->kept.time_ms : engine->trimmed_ms;
         if (row->summed) {
@@ -266,7 +265,7 @@ static int write_plain(struct postgres_engine *engine, const struct gs_audit_row
         }
     }
     bind_sums(&sums);
-    error = write_transaction(engine, batch, &entries, &sums);
+    int error = write_transaction(engine, batch, &entries, &sums);
     error = error != 0 ? give_up(&engine->link, error) : 0;
     gs_buffer_close(&entries);
     for (int i = 0; i < SUM_COLUMNS; i++) {
@@ -436,23 +435,19 @@ static bool tend(struct gs_audit_engine *base) {
     return engine->link.conn != NULL && connect(engine) == 0 && engine->layout->tend(engine);
 }
 
-static struct gs_slice column(const PGresult *rows, int row, int index) {
-    return gs_slice_make(PQgetvalue(rows, row, index), (size_t)PQgetlength(rows, row, index));
-}
-
 static void show(const PGresult *rows, int row, struct gs_buffer *out) {
     const struct gs_audit_shown shown = {
         .number = gs_pg_number(rows, row, 0),
         .time_ms = gs_pg_number(rows, row, 1),
         .last_ms = gs_pg_number(rows, row, 2),
-        .kind = column(rows, row, 3),
-        .subject = column(rows, row, 4),
-        .address = column(rows, row, 5),
-        .action = column(rows, row, 6),
-        .target = column(rows, row, 7),
+        .kind = gs_pg_bytes(rows, row, 3),
+        .subject = gs_pg_bytes(rows, row, 4),
+        .address = gs_pg_bytes(rows, row, 5),
+        .action = gs_pg_bytes(rows, row, 6),
+        .target = gs_pg_bytes(rows, row, 7),
         .status = (int)gs_pg_number4(rows, row, 8),
-        .code = column(rows, row, 9),
-        .request_id = column(rows, row, 10),
+        .code = gs_pg_bytes(rows, row, 9),
+        .request_id = gs_pg_bytes(rows, row, 10),
         .count = gs_pg_number(rows, row, 11),
     };
     gs_audit_show(&shown, out);
@@ -527,8 +522,8 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
     /* With GS_PLAYER_ID_SUBJECTS, the name is also a subject of its own. */
     const struct gs_slice none = {0};
     const struct gs_slice literal = gs_actor_has_name(query->subject, query->subject) ? query->subject : none;
-    const bool is_found = PQntuples(found) > 0 && gs_actor_has_name(column(found, 0, 0), query->subject);
-    resolved.subject = is_found ? column(found, 0, 0) : literal;
+    const bool is_found = PQntuples(found) > 0 && gs_actor_has_name(gs_pg_bytes(found, 0, 0), query->subject);
+    resolved.subject = is_found ? gs_pg_bytes(found, 0, 0) : literal;
     const int error =
         resolved.subject.length > 0 ? show_rows(engine, &resolved, is_found ? literal : none, out, ret_next) : 0;
     PQclear(found);
@@ -576,7 +571,7 @@ static int blank(struct gs_audit_engine *base, struct gs_audit_erasure *job) {
     }
     int result = 0;
     for (int i = 0; result == 0 && i < PQntuples(texts); i++) {
-        const struct gs_slice text = column(texts, i, 0);
+        const struct gs_slice text = gs_pg_bytes(texts, i, 0);
         result = blank_text(engine, job, text);
         if (result >= 0 && at->number == 0) {
             (void)snprintf(at->text, sizeof at->text, "%.*s", (int)text.length, (const char *)text.bytes);
@@ -610,18 +605,17 @@ static const struct gs_audit_engine_methods methods = {.local = false,
 int gs_audit_postgres_open(const char *url, const char *directory, struct gs_audit_engine **ret_engine,
                            struct gs_problem *problem) {
     struct postgres_engine *engine = calloc(1, sizeof *engine);
-    char *copy = strdup(url);
     (void)directory;
     (void)problem;
     engine->base.methods = &methods;
-    engine->url = copy;
+    engine->url = strdup(url);
     *ret_engine = &engine->base;
     return 0;
 }
 
 static int visit_row(void *context, const PGresult *result) {
     struct gs_audit_scan *scan = context;
-    const int kind = gs_audit_kind_parse(column(result, 0, 3));
+    const int kind = gs_audit_kind_parse(gs_pg_bytes(result, 0, 3));
     if (kind < 0) {
         return GS_ECORRUPT;
     }
@@ -632,13 +626,13 @@ static int visit_row(void *context, const PGresult *result) {
         .summed = !PQgetisnull(result, 0, 12),
         .kept = {.time_ms = gs_pg_number(result, 0, 1),
                  .kind = (enum gs_audit_kind)kind,
-                 .subject = column(result, 0, 4),
-                 .address = column(result, 0, 5),
-                 .action = column(result, 0, 6),
-                 .target = column(result, 0, 7),
+                 .subject = gs_pg_bytes(result, 0, 4),
+                 .address = gs_pg_bytes(result, 0, 5),
+                 .action = gs_pg_bytes(result, 0, 6),
+                 .target = gs_pg_bytes(result, 0, 7),
                  .status = (int)gs_pg_number4(result, 0, 8),
-                 .code = column(result, 0, 9),
-                 .request_id = column(result, 0, 10)},
+                 .code = gs_pg_bytes(result, 0, 9),
+                 .request_id = gs_pg_bytes(result, 0, 10)},
     };
     scan->last_number = gs_pg_number(result, 0, 13);
     return scan->visit(scan, &row);

@@ -24,10 +24,6 @@ static const char known_names[] =
     "AS texts (is_path, name)) AS t, LATERAL (SELECT * FROM audit_names WHERE is_path = t.is_path AND name = t.name "
     "ORDER BY number DESC LIMIT 1) AS n";
 
-static struct gs_slice text_at(const PGresult *rows, int row, int column) {
-    return gs_slice_make(PQgetvalue(rows, row, column), (size_t)PQgetlength(rows, row, column));
-}
-
 static uint64_t number_at(const PGresult *rows, int row, int column) {
     return (uint64_t)strtoll(PQgetvalue(rows, row, column), NULL, 10);
 }
@@ -47,7 +43,7 @@ static int recall_names(struct gs_pg_link *link, struct gs_audit_writer *writer)
     PGresult *names = NULL;
     int error = gs_pg_link_query(link, known_names, &names);
     for (int i = 0; error == 0 && i < PQntuples(names); i++) {
-        gs_audit_writer_recall(writer, number_at(names, i, 0) != 0, text_at(names, i, 1), text_at(names, i, 2),
+        gs_audit_writer_recall(writer, number_at(names, i, 0) != 0, gs_pg_bytes(names, i, 1), gs_pg_bytes(names, i, 2),
                                number_at(names, i, 3), number_at(names, i, 4) * 1000);
     }
     PQclear(names);
@@ -56,7 +52,7 @@ static int recall_names(struct gs_pg_link *link, struct gs_audit_writer *writer)
 
 /* The row borrows its texts from `rows`. */
 static int read_row(const PGresult *rows, int i, struct gs_audit_row *ret_row) {
-    const int kind = gs_audit_kind_parse(text_at(rows, i, 3));
+    const int kind = gs_audit_kind_parse(gs_pg_bytes(rows, i, 3));
     const uint64_t time_us = number_at(rows, i, 1);
     const uint64_t last_us = number_at(rows, i, 2);
     *ret_row = (struct gs_audit_row){.number = number_at(rows, i, 0),
@@ -67,13 +63,13 @@ static int read_row(const PGresult *rows, int i, struct gs_audit_row *ret_row) {
                                      .summed = !PQgetisnull(rows, i, 12),
                                      .kept = {.time_ms = time_us / 1000,
                                               .kind = (enum gs_audit_kind)kind,
-                                              .subject = text_at(rows, i, 4),
-                                              .address = text_at(rows, i, 5),
-                                              .action = text_at(rows, i, 6),
-                                              .target = text_at(rows, i, 7),
+                                              .subject = gs_pg_bytes(rows, i, 4),
+                                              .address = gs_pg_bytes(rows, i, 5),
+                                              .action = gs_pg_bytes(rows, i, 6),
+                                              .target = gs_pg_bytes(rows, i, 7),
                                               .status = (int)number_at(rows, i, 8),
-                                              .code = text_at(rows, i, 9),
-                                              .request_id = text_at(rows, i, 10)}};
+                                              .code = gs_pg_bytes(rows, i, 9),
+                                              .request_id = gs_pg_bytes(rows, i, 10)}};
     if (kind < 0 || time_us > INT64_MAX || last_us > INT64_MAX) {
         return GS_ECORRUPT;
     }
@@ -88,10 +84,10 @@ static int move_rows(struct gs_pg_link *link, const PGresult *rows) {
     for (int i = PQntuples(rows) - 1; i >= 0 && error == 0; i--) {
         struct gs_audit_row *row = gs_arena_alloc(&arena, sizeof *row);
         error = read_row(rows, i, row);
-        if (error == GS_ECORRUPT) {
+        if (error != 0) {
             (void)snprintf(link->trouble, sizeof link->trouble,
                            "entry %s of audit_log_plain has an invalid kind or time", PQgetvalue(rows, i, 0));
-        } else if (error == 0) {
+        } else {
             row->next = first;
             first = row;
         }

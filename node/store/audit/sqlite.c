@@ -7,6 +7,7 @@
 #include "node/store/audit/pack_table.h"
 #include "node/store/audit/subjects.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/values.h"
 
 #include <limits.h>
 #include <sqlite3.h>
@@ -285,10 +286,6 @@ static void show_packed(const struct gs_audit_packed *packed, struct gs_buffer *
     gs_audit_show(&row, out);
 }
 
-static int64_t clamp(uint64_t number) {
-    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
-}
-
 static struct gs_slice value_of(sqlite3_value *value) {
     const void *text = sqlite3_value_text(value);
     return gs_slice_make(text, (size_t)sqlite3_value_bytes(value));
@@ -313,8 +310,8 @@ static int prepare_query(sqlite3 *db, const struct gs_audit_query *query, sqlite
     if (sqlite3_prepare_v2(db, sql, -1, &statement, NULL) != SQLITE_OK) {
         return GS_EIO;
     }
-    (void)sqlite3_bind_int64(statement, 3, clamp(query->since_ms)); /* a failure shows at the step */
-    (void)sqlite3_bind_int64(statement, 4, clamp(query->until_ms));
+    (void)sqlite3_bind_int64(statement, 3, gs_sqlite_clamp(query->since_ms)); /* a failure shows at the step */
+    (void)sqlite3_bind_int64(statement, 4, gs_sqlite_clamp(query->until_ms));
     if (query->kind >= 0) {
         (void)sqlite3_bind_int(statement, 5, query->kind);
     }
@@ -387,7 +384,7 @@ static int query_rows(struct gs_audit_engine *base, const struct gs_audit_query 
                       uint64_t *ret_next) {
     struct sqlite_engine *engine = engine_of(base);
     struct answer answer = {.engine = base, .query = query, .packs = &engine->packs, .out = out};
-    int64_t end = query->before != 0 ? clamp(query->before) : INT64_MAX;
+    int64_t end = query->before != 0 ? gs_sqlite_clamp(query->before) : INT64_MAX;
     int64_t block = (end - 1) / GS_AUDIT_BLOCK;
     uint64_t blocks_left = gs_actor_names_player_id(query->subject) ? PLAYER_BLOCKS_MAX : UINT64_MAX;
     int error = prepare_query(engine->db, query, &answer.statement);

@@ -1,5 +1,6 @@
 /* Reads a whole SQLite audit log without changing its file, by merging the rows of audit_log with the packs. */
 #include "node/store/audit/pack.h"
+#include "node/store/sqlite/values.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -24,11 +25,6 @@ static int error_of(int result) {
         return 0;
     }
     return result == SQLITE_CORRUPT || result == SQLITE_NOTADB ? GS_ECORRUPT : GS_EIO;
-}
-
-static struct gs_slice bytes_at(sqlite3_stmt *row, int column) {
-    const void *bytes = sqlite3_column_blob(row, column);
-    return gs_slice_make(bytes, (size_t)sqlite3_column_bytes(row, column));
 }
 
 static uint64_t number_at(sqlite3_stmt *row, int column) {
@@ -63,13 +59,13 @@ static int visit_rows_before(struct reading *reading, uint64_t number) {
             .summed = sqlite3_column_type(rows, 12) != SQLITE_NULL,
             .kept = {.time_ms = number_at(rows, 1),
                      .kind = (enum gs_audit_kind)number_at(rows, 3),
-                     .subject = bytes_at(rows, 4),
-                     .address = bytes_at(rows, 5),
-                     .action = bytes_at(rows, 6),
-                     .target = bytes_at(rows, 7),
+                     .subject = gs_sqlite_bytes(rows, 4),
+                     .address = gs_sqlite_bytes(rows, 5),
+                     .action = gs_sqlite_bytes(rows, 6),
+                     .target = gs_sqlite_bytes(rows, 7),
                      .status = sqlite3_column_int(rows, 8),
-                     .code = bytes_at(rows, 9),
-                     .request_id = bytes_at(rows, 10)},
+                     .code = gs_sqlite_bytes(rows, 9),
+                     .request_id = gs_sqlite_bytes(rows, 10)},
         };
         const int error = reading->scan->visit(reading->scan, &row);
         if (error != 0) {
@@ -100,7 +96,7 @@ static int read_packs(struct reading *reading, const char *sql,
     int result = begin_query(reading->db, sql, &packs);
     for (; error == 0 && result == SQLITE_ROW; result = sqlite3_step(packs)) {
         struct gs_audit_pack_cursor cursor = {0};
-        for (struct gs_slice rest = bytes_at(packs, 0); error == 0 && rest.length > 0;) {
+        for (struct gs_slice rest = gs_sqlite_bytes(packs, 0); error == 0 && rest.length > 0;) {
             struct gs_audit_packed packed;
             error = gs_audit_pack_read(&cursor, &rest, &packed);
             error = error != 0 ? error : visit(reading, &packed);

@@ -3,6 +3,7 @@
 #include "gossip/actor.h"
 #include "node/model/actor.h"
 #include "node/store/audit/pack.h"
+#include "node/store/sqlite/values.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -44,19 +45,10 @@ struct covered {
     int64_t first, end;
 };
 
-/* Binds the numbers and steps once. The caller resets the statement. */
-static int step(sqlite3_stmt *statement, const int64_t *numbers, int count) {
-    int result = SQLITE_OK;
-    for (int i = 0; i < count && result == SQLITE_OK; i++) {
-        result = sqlite3_bind_int64(statement, i + 1, numbers[i]);
-    }
-    return result == SQLITE_OK ? sqlite3_step(statement) : result;
-}
-
 /* Copies the columns of the statement's first row, if it has one, to `ret_row`. */
 static int run(struct gs_audit_subjects *subjects, int which, const int64_t *numbers, int count, int64_t *ret_row) {
     sqlite3_stmt *statement = subjects->statements[which];
-    const int result = step(statement, numbers, count);
+    const int result = gs_sqlite_step(statement, numbers, count);
     for (int i = 0; result == SQLITE_ROW && ret_row != NULL && i < sqlite3_column_count(statement); i++) {
         ret_row[i] = sqlite3_column_int64(statement, i);
     }
@@ -135,7 +127,8 @@ static int note_pack(struct group *group, int64_t first, struct gs_slice bytes) 
 }
 
 static int note_all(sqlite3_stmt *rows, struct group *group, int (*note)(struct group *, int64_t, struct gs_slice)) {
-    int result = step(rows, (const int64_t[]){group->number * GROUP_ENTRIES, (group->number + 1) * GROUP_ENTRIES}, 2);
+    int result =
+        gs_sqlite_step(rows, (const int64_t[]){group->number * GROUP_ENTRIES, (group->number + 1) * GROUP_ENTRIES}, 2);
     while (result == SQLITE_ROW) {
         const void *bytes = sqlite3_column_blob(rows, 1);
         result =

@@ -4,6 +4,7 @@
 #include "node/base/system/job_health.h"
 #include "node/base/table.h"
 #include "node/store/finder/subject_key.h"
+#include "node/store/sqlite/values.h"
 
 #include <limits.h>
 #include <pthread.h>
@@ -666,13 +667,10 @@ static int find_names(struct gs_finder *finder, const struct gs_finder_question 
     return error == 0 && ret_names->count == 0 ? add_name(finder, CHANGE, (struct gs_slice){0}, ret_names) : error;
 }
 
-static int64_t clamp(uint64_t number) {
-    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
-}
-
 /* Moves to the nearest block that may have events of that time. */
 static int move_to_time(struct gs_finder *finder, const struct gs_finder_question *question, bool back, int64_t *at) {
-    const int64_t numbers[] = {*at / GS_FINDER_BLOCK, clamp(question->from_ms), clamp(question->to_ms)};
+    const int64_t numbers[] = {*at / GS_FINDER_BLOCK, gs_sqlite_clamp(question->from_ms),
+                               gs_sqlite_clamp(question->to_ms)};
     int64_t block = 0;
     int error = run(finder, back ? BLOCK_DOWN : BLOCK_UP, numbers, 3, &block);
     if (error == 0 && block != numbers[0]) {

@@ -21,7 +21,7 @@ enum {
 struct gs_pending;
 struct gs_generation;
 
-/* Returns an empty index with one reference, or NULL. */
+/* Returns an empty index with one reference. */
 struct gs_pending *gs_pending_new(void);
 struct gs_pending *gs_pending_hold(struct gs_pending *pending);
 /* Drops a reference. NULL is allowed. */

@@ -214,13 +214,11 @@ static int correct_renewal(struct inquiry *inquiry) {
     }
     struct gs_expiry expiry;
     int error = rebuild(inquiry, of->version - 1);
-    const bool was_reported = error == 0 && is_reported(inquiry->state, &expiry);
-    if (error == 0) {
-        gs_aggregate_apply(inquiry->state, &of->change->delta);
-    }
     if (error != 0) {
         return error;
     }
+    const bool was_reported = is_reported(inquiry->state, &expiry);
+    gs_aggregate_apply(inquiry->state, &of->change->delta);
     inquiry->correction = was_reported && is_in_copy(inquiry->state) ? GS_CORRECTION_STATE : GS_CORRECTION_NONE;
     const gs_hlc winning = is_reported(inquiry->state, &expiry) ? expiry.clock : UINT64_MAX;
     for (uint32_t i = 0; i < inquiry->unseen.count; i++) {

@@ -1,22 +1,16 @@
 #include "node/store/log/row.h"
 
+#include "gossip/bytes.h"
 #include "gossip/sealed.h"
 
 #include <string.h>
 
-static void put_be64(uint8_t *to, uint64_t value) {
-    for (int i = 7; i >= 0; i--) {
-        to[i] = (uint8_t)(value & 0xff);
-        value >>= 8;
-    }
-}
-
 void gs_log_row_checksum(const struct gs_log_row *row, uint8_t ret_checksum[GS_LOG_CHECKSUM_SIZE]) {
     uint8_t numbers[GS_ORIGIN_SIZE + 3 * 8];
     memcpy(numbers, row->origin.bytes, GS_ORIGIN_SIZE);
-    put_be64(numbers + GS_ORIGIN_SIZE, row->position);
-    put_be64(numbers + GS_ORIGIN_SIZE + 8, row->first_seq);
-    put_be64(numbers + GS_ORIGIN_SIZE + 16, row->last_seq);
+    gs_put_be(numbers + GS_ORIGIN_SIZE, row->position, 8);
+    gs_put_be(numbers + GS_ORIGIN_SIZE + 8, row->first_seq, 8);
+    gs_put_be(numbers + GS_ORIGIN_SIZE + 16, row->last_seq, 8);
     gs_hash16("gs-log-row-v1", numbers, sizeof numbers, row->record.bytes, row->record.length, ret_checksum);
 }
 

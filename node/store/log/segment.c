@@ -1,7 +1,9 @@
 #include "node/store/log/segment.h"
 
+#include "gossip/bytes.h"
 #include "gossip/joint.h"
 #include "node/base/assertion.h"
+#include "node/base/items.h"
 #include "node/store/compression.h"
 #include "node/store/index/version_list.h"
 
@@ -31,10 +33,6 @@ struct coder {
     uint32_t count, capacity;
     struct gs_buffer batch, record, text; /* scratch space */
 };
-
-static struct gs_slice slice_of(const struct gs_buffer *buffer) {
-    return gs_slice_make(buffer->bytes, buffer->length);
-}
 
 static void fail(struct coder *coder, int error) {
     coder->error = coder->error != 0 ? coder->error : error;
@@ -80,17 +78,12 @@ void gs_segment_close(struct gs_segment *segment) {
 }
 
 static void append_fixed(struct gs_buffer *out, uint64_t number, int size) {
-    uint8_t *to = gs_buffer_reserve(out, (size_t)size);
-    for (int i = size - 1; i >= 0; i--, number >>= 8) {
-        to[i] = (uint8_t)number;
-    }
+    gs_put_be(gs_buffer_reserve(out, (size_t)size), number, size);
 }
 
 static void checksum_of(struct gs_slice bytes, uint64_t last, uint8_t ret_checksum[GS_LOG_CHECKSUM_SIZE]) {
     uint8_t position[8];
-    for (int i = 7; i >= 0; i--, last >>= 8) {
-        position[i] = (uint8_t)last;
-    }
+    gs_put_be(position, last, 8);
     gs_hash16("gs-segment-v1", position, sizeof position, bytes.bytes, bytes.length, ret_checksum);
 }
 
@@ -281,7 +274,7 @@ static int encode(const struct gs_segment *segment, uint64_t last,
     }
     (void)gs_buffer_reserve(out, GS_LOG_CHECKSUM_SIZE);
     for (int stream = NUMBERS; stream < RANDOM; stream++) {
-        const struct gs_slice stored = gs_value_compress(slice_of(&coder.out[stream]), &coder.batch);
+        const struct gs_slice stored = gs_value_compress(gs_contents_of(&coder.out[stream]), &coder.batch);
         gs_version_number_write(stored.length, out);
         gs_buffer_append(out, stored.bytes, stored.length);
     }
@@ -342,7 +335,7 @@ static void restore_bytes(struct coder *coder, uint64_t length, struct gs_buffer
 static struct gs_slice take_text(struct coder *coder, uint64_t length_max) {
     coder->text.length = 0;
     restore_bytes(coder, take(coder, length_max), &coder->text);
-    return coder->error == 0 && coder->text.length > 0 ? slice_of(&coder->text) : gs_slice_make("", 0);
+    return coder->error == 0 && coder->text.length > 0 ? gs_contents_of(&coder->text) : gs_slice_make("", 0);
 }
 
 static void take_copy(struct coder *coder, enum stream stream, void *to, size_t length) {
@@ -448,7 +441,7 @@ static void take_record(struct coder *coder, struct gs_log_row *row) {
     gs_write_array(&coder->record, 2);
     gs_write_bin(&coder->record, coder->batch.bytes, coder->batch.length);
     gs_buffer_append(&coder->record, detached.bytes, detached.length);
-    row->record = slice_of(&coder->record);
+    row->record = gs_contents_of(&coder->record);
 }
 
 static void take_list(struct coder *coder, struct gs_log_row *row) {
@@ -508,7 +501,7 @@ int gs_segment_decode_lists(struct gs_slice bytes, uint64_t last, struct gs_segm
 static int verify(const struct gs_segment *segment, uint64_t last,
                   void (*take_row)(struct coder *coder, struct gs_log_row *row), const struct gs_buffer *encoded) {
     struct gs_segment decoded = {0};
-    int error = decode(slice_of(encoded), last, last, take_row, &decoded);
+    int error = decode(gs_contents_of(encoded), last, last, take_row, &decoded);
     error = error == 0 && decoded.count != segment->count ? GS_ECORRUPT : error;
     for (uint32_t i = 0; error == 0 && i < decoded.count; i++) {
         const struct gs_log_row *a = &segment->rows[i];

@@ -36,10 +36,6 @@ static int log_base(struct gs_history_reader *base, struct gs_base *ret_base) {
     return 0;
 }
 
-static void append(const void *bytes, size_t length, struct gs_buffer *out) {
-    gs_buffer_append(out, bytes, length);
-}
-
 static int record(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_record) {
     const struct gs_memory_data *data = data_of(base);
     if (position == 0 || position > data->count) {
@@ -49,7 +45,7 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
     if (row->bytes == NULL) {
         return GS_ENOTFOUND;
     }
-    append(row->bytes, row->length, ret_record);
+    gs_buffer_append(ret_record, row->bytes, row->length);
     return 0;
 }
 
@@ -59,7 +55,7 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
         return GS_ENOTFOUND;
     }
     const struct gs_buffer *list = &data->rows[position - 1].versions;
-    append(list->bytes, list->length, ret_list);
+    gs_buffer_append(ret_list, list->bytes, list->length);
     return 0;
 }
 
@@ -104,7 +100,7 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *wanted
     if (row == NULL) {
         return GS_ENOTFOUND;
     }
-    append(row->bytes, row->length, ret_record);
+    gs_buffer_append(ret_record, row->bytes, row->length);
     return 0;
 }
 
@@ -118,7 +114,7 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     ret_state->position = found->position;
     ret_state->updated = found->updated;
     ret_state->state.length = 0;
-    append(found->state.bytes, found->state.length, &ret_state->state);
+    gs_buffer_append(&ret_state->state, found->state.bytes, found->state.length);
     return 0;
 }
 

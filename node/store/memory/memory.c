@@ -78,8 +78,6 @@ static int append_locked(struct gs_memory_data *memory, struct gs_slice records,
     struct gs_memory_row *rows = &memory->rows[memory->count];
     for (uint32_t i = 0; i < count; i++) {
         copy_link(&memory->chain.links[i], &rows[i]);
-    }
-    for (uint32_t i = 0; i < count; i++) {
         index_row(memory);
     }
     gs_chain_accept(&memory->chain);

@@ -363,10 +363,9 @@ static const struct gs_lease_store_methods methods = {
 
 void gs_postgres_open_lease(const char *url, uint64_t id, uint32_t lease_ms, struct gs_lease_store **ret_store) {
     struct postgres_lease *lease = calloc(1, sizeof *lease);
-    char *copy = strdup(url);
     lease->base.methods = &methods;
     lease->link.wait_ms = RESPONSE_MS;
-    lease->url = copy;
+    lease->url = strdup(url);
     lease->id = id;
     lease->lease_ms = lease_ms;
     gs_pg_fence.id = id;

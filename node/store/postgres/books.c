@@ -301,9 +301,8 @@ static const struct gs_books_methods methods = {
 
 int gs_postgres_open_books(const char *url, struct gs_books **ret_books) {
     struct pg_books *books = calloc(1, sizeof *books);
-    char *copy = strdup(url);
     books->base.methods = &methods;
-    books->url = copy;
+    books->url = strdup(url);
     pthread_mutex_init(&books->writing, NULL);
     pthread_mutex_init(&books->lock, NULL);
     if (!gs_background_start(&books->job, &kind, books, GS_BACKGROUND_NEVER)) {

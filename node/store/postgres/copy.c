@@ -58,9 +58,7 @@ void gs_pg_put_null(struct gs_buffer *out) {
 /* Writes the length of what was appended since `start` into the four bytes that were left for it there. */
 static void close_length(struct gs_buffer *out, size_t start) {
     size_t length = out->length - start - 4;
-    for (int i = 0; i < 4; i++) {
-        out->bytes[start + (size_t)i] = (uint8_t)(length >> (8 * (3 - i)) & 0xff);
-    }
+    gs_put_be(out->bytes + start, length, 4);
 }
 
 void gs_pg_put_text(struct gs_buffer *out, struct gs_slice text) {

@@ -1,6 +1,7 @@
 #define _GNU_SOURCE /* memmem */
 #include "gossip/sealed.h"
 #include "node/model/erasure.h"
+#include "node/model/internal_types.h"
 #include "node/store/index/projection.h"
 #include "node/store/index/published_ops.h"
 #include "node/store/postgres/copy.h"
@@ -254,10 +255,6 @@ static int render_ops(struct gs_pg_slice *slice, struct gs_pg_event *row, const 
     return error;
 }
 
-static bool is_reserved(struct gs_slice name) {
-    return name.length >= 3 && memcmp(name.bytes, "gs.", 3) == 0;
-}
-
 /* Whether history shows nothing of the event that its row lacks or changes. Attempts include the amounts that only SQL
  * shows. A large event is left to the log, so that a page of rows is small. */
 static bool fits_row(const struct gs_pg_slice *slice, const struct gs_pg_event *row) {
@@ -266,9 +263,9 @@ static bool fits_row(const struct gs_pg_slice *slice, const struct gs_pg_event *
     struct gs_buffer timers = {};
     gs_timers_write_changes(delta, &timers);
     bool fits = timers.length == 0 && event->change_count == 1 && delta->attempt_count == 0 && !delta->erases &&
-                gs_delta_name(delta).length == 0 && !is_reserved(event->event_type) &&
-                !is_reserved(event->changes->aggregate_type) && event->has_detached == (event->detached.length > 0) &&
-                row->actor.bytes == event->actor.bytes &&
+                gs_delta_name(delta).length == 0 && !gs_name_is_reserved(event->event_type) &&
+                !gs_name_is_reserved(event->changes->aggregate_type) &&
+                event->has_detached == (event->detached.length > 0) && row->actor.bytes == event->actor.bytes &&
                 (row->actor.length == 0 || memchr(row->actor.bytes, 0, row->actor.length) == NULL);
     gs_buffer_close(&timers);
     size_t bytes = 0;
@@ -313,11 +310,13 @@ static int put_event(struct gs_pg_slice *slice, const struct change *change, uin
                      encoded, entry);
     }
     error = error != 0 ? error : render_ops(slice, &row, entry);
-    if (error == 0) {
-        render_data(slice->json, row.event);
+    if (error != 0) {
+        return error;
     }
+    render_data(slice->json, row.event);
     row.is_complete = row.is_complete && fits_row(slice, &row);
-    return error != 0 ? error : gs_pg_event_format(slice->projector)->put(slice, &row);
+    gs_pg_event_format(slice->projector)->put(slice, &row);
+    return 0;
 }
 
 /* The record is complete: its changes, in order, with the vectors that the list tells. */

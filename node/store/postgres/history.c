@@ -502,10 +502,6 @@ static int split(struct gs_history_reader *base, struct gs_split_state *ret_stat
     return gs_pg_query_split(reader_of(base)->link, ret_state);
 }
 
-static int split_part(struct gs_history_reader *base, uint64_t number, struct gs_split_part *part) {
-    return gs_pg_query_split_part(reader_of(base)->link, number, part);
-}
-
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     close_pages(reader->pages, PAGES);
@@ -539,7 +535,6 @@ static const struct gs_history_methods methods = {
     .removed_version = removed_version,
     .visit_kept = visit_kept,
     .split = split,
-    .split_part = split_part,
     .close = close_reader,
 };
 

@@ -1,5 +1,6 @@
 #include "node/store/postgres/link.h"
 
+#include "gossip/bytes.h"
 #include "node/base/clock.h"
 #include "node/store/engines.h"
 #include "node/store/outage.h"
@@ -524,10 +525,7 @@ static void add(struct gs_pg_parameters *parameters, const void *bytes, size_t l
 
 void gs_pg_add_number(struct gs_pg_parameters *parameters, uint64_t number) {
     uint8_t *bytes = parameters->numbers[parameters->count];
-    for (int i = 7; i >= 0; i--) {
-        bytes[i] = (uint8_t)(number & 0xff);
-        number >>= 8;
-    }
+    gs_put_be(bytes, number, 8);
     add(parameters, bytes, 8);
 }
 
@@ -561,12 +559,7 @@ int gs_pg_link_run(struct gs_pg_link *link, const char *name, const struct gs_pg
 
 static uint64_t number_of(const PGresult *result, int row, int column, int size) {
     const uint8_t *bytes = (const uint8_t *)PQgetvalue(result, row, column);
-    uint64_t number = 0;
-    const bool fits = PQgetlength(result, row, column) == size;
-    for (int i = 0; fits && i < size; i++) {
-        number = number << 8 | bytes[i];
-    }
-    return number;
+    return PQgetlength(result, row, column) == size ? gs_get_be(bytes, size) : 0;
 }
 
 uint64_t gs_pg_number(const PGresult *result, int row, int column) {

@@ -28,7 +28,7 @@ static void put_vector(struct gs_buffer *out, const struct gs_version_vector *ve
     gs_buffer_close(&array);
 }
 
-static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
+static void put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     const struct gs_event_change *what = &event->event->changes[event->change];
     struct gs_buffer *rows = &slice->events;
     gs_pg_copy_row(rows, EVENT_COLUMNS);
@@ -54,7 +54,6 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
             gs_pg_put_json(rows, gs_slice_make(json->bytes, json->length));
         }
     }
-    return 0;
 }
 
 /* Made beside the table, then attached to it: that goes on beside readers, a dump and writers, and waits for an index

@@ -109,7 +109,7 @@ struct gs_pg_event_format {
     /* Prepares for a slice, whose transaction has locked the row of `projection`. */
     int (*begin)(struct gs_pg_projector *projector);
     /* Adds a row to `slice->events`, and may overwrite `slice->json`. */
-    int (*put)(struct gs_pg_slice *slice, const struct gs_pg_event *event);
+    void (*put)(struct gs_pg_slice *slice, const struct gs_pg_event *event);
     /* Creates the month's partition unless it exists. */
     int (*add_month)(struct gs_pg_projector *projector, int month);
     int (*send)(struct gs_pg_slice *slice);

@@ -261,9 +261,8 @@ static const struct gs_shared_methods methods = {
 
 void gs_postgres_open_shared(const char *url, bool is_writer, struct gs_shared **ret_shared) {
     struct pg_shared *shared = calloc(1, sizeof *shared);
-    char *copy = strdup(url);
     shared->base.methods = &methods;
-    shared->url = copy;
+    shared->url = strdup(url);
     shared->is_writer = is_writer;
     pthread_mutex_init(&shared->lock, NULL);
     *ret_shared = &shared->base;

@@ -34,7 +34,7 @@ int gs_pg_query_split(struct gs_pg_link *link, struct gs_split_state *ret_state)
     return error;
 }
 
-int gs_pg_query_split_part(struct gs_pg_link *link, uint64_t number, struct gs_split_part *part) {
+static int query_part(struct gs_pg_link *link, uint64_t number, struct gs_split_part *part) {
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
     gs_pg_add_number(&parameters, number);
@@ -63,7 +63,7 @@ static int read_state(struct gs_store *store, struct gs_split_state *ret_state) 
 static int read_part(struct gs_store *store, uint64_t number, struct gs_split_part *part) {
     struct gs_postgres *postgres = gs_postgres_of(store);
     const int error = gs_pg_connect(postgres, NULL);
-    return report(postgres, error != 0 ? error : gs_pg_query_split_part(&postgres->link, number, part));
+    return report(postgres, error != 0 ? error : query_part(&postgres->link, number, part));
 }
 
 /* The server runs the statements of one message in one transaction. */

@@ -9,7 +9,5 @@ extern const struct gs_split_methods gs_postgres_split;
 
 /* gs_split_methods.read over any connection. The schema may be absent, or that of an earlier release. */
 int gs_pg_query_split(struct gs_pg_link *link, struct gs_split_state *ret_state);
-/* gs_split_methods.read_part over any connection. */
-int gs_pg_query_split_part(struct gs_pg_link *link, uint64_t number, struct gs_split_part *part);
 
 #endif

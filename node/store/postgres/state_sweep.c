@@ -28,13 +28,13 @@ static int query(struct gs_store *store, const char *name, const struct gs_state
     return run(store, name, &parameters, ret_rows);
 }
 
-static int list(struct gs_store *store, const struct gs_state_key *from, gs_state_key_fn visit, void *context) {
+static int list(struct gs_store *store, const struct gs_state_key *from, struct gs_state_page *page) {
     PGresult *rows = NULL;
     int error = query(store, "state_keys", from, GS_STATE_PAGE_KEYS, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         const struct gs_state_key key = {
             .type = gs_pg_bytes(rows, i, 0), .id = gs_pg_bytes(rows, i, 1), .version = gs_pg_number(rows, i, 2)};
-        error = visit(context, &key);
+        gs_state_page_add(page, &key);
     }
     PQclear(rows);
     return error;

@@ -58,6 +58,14 @@ int gs_sqlite_undo(struct gs_sqlite *sqlite, int result, bool committing) {
     return rolled_back && is_harmless(result, committing) ? GS_ESTORE : fail_stop(sqlite);
 }
 
+int gs_sqlite_end_write(struct gs_sqlite *sqlite, int result) {
+    if (result != SQLITE_OK) {
+        return gs_sqlite_undo(sqlite, result, false);
+    }
+    result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
+    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
+}
+
 int gs_sqlite_settle(struct gs_sqlite *sqlite) {
     int result = sqlite3_wal_checkpoint_v2(sqlite->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     bool is_full = gs_sqlite_is_full(result);

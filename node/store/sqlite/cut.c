@@ -51,11 +51,7 @@ int gs_sqlite_clear(struct gs_store *store) {
     if (result == SQLITE_OK) {
         result = sqlite3_exec(sqlite->db, "DELETE FROM log_base", NULL, NULL, NULL);
     }
-    if (result != SQLITE_OK) {
-        return gs_sqlite_undo(sqlite, result, false);
-    }
-    result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
-    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
+    return gs_sqlite_end_write(sqlite, result);
 }
 
 /* Runs a statement with the aggregate's type, id, version and, if it takes one, vector. */

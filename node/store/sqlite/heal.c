@@ -4,11 +4,10 @@
 
 #include <string.h>
 
-static int load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_stored_row *ret_row) {
+static void load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_stored_row *ret_row) {
     struct gs_log_row row;
     ret_row->position = (uint64_t)sqlite3_column_int64(statement, 0);
-    const int error = gs_sqlite_row_load(statement, room, &row);
-    ret_row->intact = error == 0;
+    ret_row->intact = gs_sqlite_row_load(statement, room, &row) == 0;
     const void *origin = sqlite3_column_blob(statement, 1);
     if (origin != NULL && sqlite3_column_bytes(statement, 1) == GS_ORIGIN_SIZE) {
         memcpy(ret_row->origin.bytes, origin, GS_ORIGIN_SIZE);
@@ -17,12 +16,11 @@ static int load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_s
     ret_row->last_seq = (uint64_t)sqlite3_column_int64(statement, 3);
     const void *record = sqlite3_column_blob(statement, 5);
     ret_row->record = gs_slice_make(record, record != NULL ? (size_t)sqlite3_column_bytes(statement, 5) : 0);
-    if (error == GS_ECORRUPT) { /* the damage may be in another column */
+    if (ret_row->intact) {
+        ret_row->record = row.record;
+    } else { /* the damage may be in another column */
         (void)gs_value_expand(&ret_row->record, GS_RECORD_BYTES_MAX, room);
-        return 0;
     }
-    ret_row->record = error == 0 ? row.record : ret_row->record;
-    return error;
 }
 
 int gs_sqlite_inspect(struct gs_store *store, uint64_t after, uint32_t rows_max, gs_store_row_fn visit, void *context,
@@ -38,9 +36,9 @@ int gs_sqlite_inspect(struct gs_store *store, uint64_t after, uint32_t rows_max,
             break;
         }
         struct gs_buffer room = {0};
-        error = load_any(replay, &room, &row);
+        load_any(replay, &room, &row);
         *ret_last = row.position;
-        error = error != 0 ? error : visit(context, &row);
+        error = visit(context, &row);
         gs_buffer_close(&room);
     }
     (void)sqlite3_reset(replay); /* repeats the error of the step */
@@ -94,12 +92,6 @@ int gs_sqlite_heal(struct gs_store *store, const uint64_t *positions, const stru
         return result != SQLITE_OK ? gs_sqlite_undo(sqlite, result, false)
                                    : (primary == SQLITE_CONSTRAINT ? GS_ECORRUPT : GS_EFORMAT);
     }
-    if (result != SQLITE_OK) {
-        return gs_sqlite_undo(sqlite, result, false);
-    }
-    result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
-    if (result != SQLITE_OK) {
-        return gs_sqlite_undo(sqlite, result, true);
-    }
-    return reload(sqlite);
+    const int error = gs_sqlite_end_write(sqlite, result);
+    return error != 0 ? error : reload(sqlite);
 }

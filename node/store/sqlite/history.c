@@ -7,6 +7,7 @@
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 #include "node/store/sqlite/split.h"
+#include "node/store/sqlite/values.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -77,11 +78,6 @@ static struct reader *reader_of(struct gs_history_reader *base) {
     return (struct reader *)base;
 }
 
-static void release(sqlite3_stmt *statement) {
-    (void)sqlite3_reset(statement);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
-}
-
 static int run(sqlite3_stmt *statement) {
     int result = sqlite3_step(statement);
     (void)sqlite3_reset(statement); /* repeats the error of the step */
@@ -117,7 +113,7 @@ static bool open_index(struct reader *reader) {
     reader->index_error = of_index(reader, step(positions, SQLITE_OK));
     const uint64_t listed = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 0) : 0;
     const uint64_t merged = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 1) : 0;
-    release(positions);
+    gs_sqlite_release(positions);
     reader->view.indexed = merged < listed ? merged : listed;
     const bool fits = reader->pending == NULL || gs_pending_view_fit(&reader->view, merged, listed);
     reader->tables_ahead = reader->view.indexed < listed;
@@ -137,7 +133,7 @@ static int begin(struct gs_history_reader *base) {
 static int number_of(sqlite3_stmt *statement, uint64_t *ret_number) {
     int error = step(statement, SQLITE_OK);
     uint64_t number = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
-    release(statement);
+    gs_sqlite_release(statement);
     *ret_number = number;
     return error;
 }
@@ -174,7 +170,7 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
     if (error == 0) {
         error = take_record(statement, ret_record, NULL);
     }
-    release(statement);
+    gs_sqlite_release(statement);
     return error;
 }
 
@@ -184,7 +180,7 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
     if (error == 0) {
         gs_buffer_append(ret_list, sqlite3_column_blob(statement, 0), (size_t)sqlite3_column_bytes(statement, 0));
     }
-    release(statement);
+    gs_sqlite_release(statement);
     return error;
 }
 
@@ -202,7 +198,7 @@ static int load_origins(struct reader *reader, uint32_t number) {
             memcpy(reader->origins[next - 1].bytes, sqlite3_column_blob(statement, 0), GS_ORIGIN_SIZE);
             reader->origin_count = next;
         }
-        release(statement);
+        gs_sqlite_release(statement);
         if (error != 0) {
             return error;
         }
@@ -222,21 +218,15 @@ static int origin(struct gs_history_reader *base, uint32_t number, gs_origin *re
     return error;
 }
 
-static int bind_names(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice id) {
-    int result = sqlite3_bind_text(statement, 1, (const char *)type.bytes, (int)type.length, SQLITE_STATIC);
-    return result != SQLITE_OK ? result
-                               : sqlite3_bind_text(statement, 2, (const char *)id.bytes, (int)id.length, SQLITE_STATIC);
-}
-
 static int find_aggregate(struct reader *reader, struct gs_slice type, struct gs_slice id, int64_t *ret_number,
                           uint64_t *ret_version) {
     sqlite3_stmt *statement = reader->statements[AGGREGATE];
-    int error = of_index(reader, step(statement, bind_names(statement, type, id)));
+    int error = of_index(reader, step(statement, gs_sqlite_bind_names(statement, type, id)));
     if (error == 0) {
         *ret_number = sqlite3_column_int64(statement, 0);
         *ret_version = (uint64_t)sqlite3_column_int64(statement, 1);
     }
-    release(statement);
+    gs_sqlite_release(statement);
     return error;
 }
 
@@ -249,7 +239,7 @@ static int hide_later_versions(struct reader *reader, int64_t number, uint64_t *
         *version = (uint64_t)sqlite3_column_int64(statement, 0) - 1;
         error = step(statement, bound);
     }
-    release(statement);
+    gs_sqlite_release(statement);
     return error == GS_ENOTFOUND ? 0 : of_index(reader, error);
 }
 
@@ -266,17 +256,13 @@ static int version(struct gs_history_reader *base, struct gs_slice type, struct 
     if (error == GS_ENOTFOUND) { /* no event since the base: then a state says what it was there (sqlite/project.c) */
         sqlite3_stmt *statement = reader->statements[INDEXED_STATE];
         int bound = sqlite3_bind_int64(statement, 3, (int64_t)reader->view.indexed);
-        error = step(statement, bound == SQLITE_OK ? bind_names(statement, type, id) : bound);
+        error = step(statement, bound == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : bound);
         *ret_version = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
-        release(statement);
+        gs_sqlite_release(statement);
     } else if (error == 0 && reader->tables_ahead) {
         error = hide_later_versions(reader, number, ret_version);
     }
     return error == GS_ENOTFOUND ? 0 : error;
-}
-
-static int64_t clamp(uint64_t number) {
-    return number > INT64_MAX ? INT64_MAX : (int64_t)number;
 }
 
 static int stored_entries(struct reader *reader, struct gs_slice type, struct gs_slice id,
@@ -293,8 +279,8 @@ static int stored_entries(struct reader *reader, struct gs_slice type, struct gs
         return error == GS_ENOTFOUND ? 0 : error;
     }
     sqlite3_stmt *statement = reader->statements[range->descending ? ENTRIES_DOWN : ENTRIES_UP];
-    const int64_t values[] = {number, clamp(range->first), clamp(range->last), max,
-                              reader->tables_ahead ? clamp(reader->view.indexed) : INT64_MAX};
+    const int64_t values[] = {number, gs_sqlite_clamp(range->first), gs_sqlite_clamp(range->last), max,
+                              reader->tables_ahead ? gs_sqlite_clamp(reader->view.indexed) : INT64_MAX};
     int bound = SQLITE_OK;
     for (int i = 0; i < 5 && bound == SQLITE_OK; i++) {
         bound = sqlite3_bind_int64(statement, i + 1, values[i]);
@@ -308,7 +294,7 @@ static int stored_entries(struct reader *reader, struct gs_slice type, struct gs
             .clock = (uint64_t)sqlite3_column_int64(statement, 3),
         };
     }
-    release(statement);
+    gs_sqlite_release(statement);
     *ret_count = count;
     return error == GS_ENOTFOUND ? 0 : of_index(reader, error);
 }
@@ -358,13 +344,13 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *wanted
     sqlite3_stmt *statement = reader_of(base)->statements[ORIGIN_RECORD];
     int bound = sqlite3_bind_blob(statement, 1, wanted->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC);
     if (bound == SQLITE_OK) {
-        bound = sqlite3_bind_int64(statement, 2, clamp(seq));
+        bound = sqlite3_bind_int64(statement, 2, gs_sqlite_clamp(seq));
     }
     int error = step(statement, bound);
     if (error == 0) {
         error = take_record(statement, ret_record, ret_position);
     }
-    release(statement);
+    gs_sqlite_release(statement);
     return error;
 }
 
@@ -374,15 +360,15 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
     if (statement == NULL) {
         return GS_ENOTFOUND;
     }
-    int bound = bind_names(statement, type, id);
+    int bound = gs_sqlite_bind_names(statement, type, id);
     if (bound == SQLITE_OK) {
-        bound = sqlite3_bind_int64(statement, 3, clamp(version_max));
+        bound = sqlite3_bind_int64(statement, 3, gs_sqlite_clamp(version_max));
     }
     int error = step(statement, bound);
     if (error == 0) {
         error = gs_sqlite_state_load(statement, type, id, ret_state);
     }
-    release(statement);
+    gs_sqlite_release(statement);
     return error;
 }
 
@@ -393,10 +379,10 @@ static int state_until(struct gs_history_reader *base, struct gs_slice type, str
     if (statement == NULL) {
         return 0;
     }
-    const int bound = sqlite3_bind_int64(statement, 3, clamp(clock));
-    const int error = step(statement, bound == SQLITE_OK ? bind_names(statement, type, id) : bound);
+    const int bound = sqlite3_bind_int64(statement, 3, gs_sqlite_clamp(clock));
+    const int error = step(statement, bound == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : bound);
     *ret_version = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
-    release(statement);
+    gs_sqlite_release(statement);
     return error == GS_ENOTFOUND ? 0 : error;
 }
 
@@ -408,7 +394,7 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
                                     "SELECT coalesce(max(version), 0), min(removed) IS 0 FROM aggregate_states WHERE "
                                     "type = ?1 AND id = ?2 AND removed IS NOT NULL",
                                     -1, &statement, NULL);
-    int error = step(statement, result == SQLITE_OK ? bind_names(statement, type, id) : result);
+    int error = step(statement, result == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : result);
     if (error == 0) {
         *ret_version = (uint64_t)sqlite3_column_int64(statement, 0);
         *ret_is_unsealed = sqlite3_column_int(statement, 1) != 0;
@@ -422,11 +408,6 @@ static int visit_kept(struct gs_history_reader *base, const struct gs_log_span *
     return gs_sqlite_read_kept(reader_of(base)->db, span, visitor, problem);
 }
 
-static struct gs_slice bytes_at(sqlite3_stmt *row, int column) {
-    const void *bytes = sqlite3_column_blob(row, column);
-    return gs_slice_make(bytes, (size_t)sqlite3_column_bytes(row, column));
-}
-
 int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_derived_visitor *visitor) {
     const char *sql = visitor->wants_marks
                           ? "SELECT type, id, version, marks, position, updated, hash FROM aggregate_states"
@@ -436,15 +417,15 @@ int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_deri
     int stepped = prepared == SQLITE_ERROR ? GS_ENOTFOUND : 0; /* release 0.1 has no marks */
     int error = 0;
     while (error == 0 && stepped == 0 && (stepped = step(rows, prepared)) == 0) {
-        struct gs_keep_state row = {.type = bytes_at(rows, 0),
-                                    .id = bytes_at(rows, 1),
+        struct gs_keep_state row = {.type = gs_sqlite_bytes(rows, 0),
+                                    .id = gs_sqlite_bytes(rows, 1),
                                     .version = (uint64_t)sqlite3_column_int64(rows, 2),
                                     .position = (uint64_t)sqlite3_column_int64(rows, 4),
                                     .updated = (uint64_t)sqlite3_column_int64(rows, 5)};
-        if (bytes_at(rows, 6).length == sizeof row.hash) {
-            memcpy(row.hash, bytes_at(rows, 6).bytes, sizeof row.hash);
+        if (gs_sqlite_bytes(rows, 6).length == sizeof row.hash) {
+            memcpy(row.hash, gs_sqlite_bytes(rows, 6).bytes, sizeof row.hash);
         }
-        error = visitor->visit(visitor->context, &row, bytes_at(rows, 3));
+        error = visitor->visit(visitor->context, &row, gs_sqlite_bytes(rows, 3));
     }
     (void)sqlite3_finalize(rows); /* repeats the error of the step */
     return error != 0 || stepped == GS_ENOTFOUND ? error
@@ -454,10 +435,6 @@ int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_deri
 
 static int split(struct gs_history_reader *base, struct gs_split_state *ret_state) {
     return gs_sqlite_query_split(reader_of(base)->db, ret_state);
-}
-
-static int split_part(struct gs_history_reader *base, uint64_t number, struct gs_split_part *part) {
-    return gs_sqlite_query_split_part(reader_of(base)->db, number, part);
 }
 
 static void close_reader(struct gs_history_reader *base) {
@@ -488,7 +465,6 @@ static const struct gs_history_methods methods = {
     .removed_version = removed_version,
     .visit_kept = visit_kept,
     .split = split,
-    .split_part = split_part,
     .close = close_reader,
 };
 

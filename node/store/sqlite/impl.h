@@ -179,6 +179,8 @@ int gs_sqlite_checkpoint_if_due(struct gs_sqlite *sqlite);
 int gs_sqlite_checkpoint_beyond(struct gs_sqlite *sqlite, int pages);
 /* Rolls back after `result`: GS_ESTORE if nothing was written, else GS_EIO, and the engine stops (fail-stop). */
 int gs_sqlite_undo(struct gs_sqlite *sqlite, int result, bool committing);
+/* Commits the transaction if `result` is SQLITE_OK. Returns 0, or the result of gs_sqlite_undo. */
+int gs_sqlite_end_write(struct gs_sqlite *sqlite, int result);
 /* A wal_hook: remembers how long the WAL is. */
 int gs_sqlite_wal_grew(void *context, sqlite3 *db, const char *name, int pages);
 

@@ -5,6 +5,7 @@
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/values.h"
 
 #include <string.h>
 
@@ -141,11 +142,6 @@ static bool hash_matches(sqlite3_stmt *statement, int column, const uint8_t hash
            memcmp(stored, hash, GS_LOG_CHECKSUM_SIZE) == 0;
 }
 
-static struct gs_slice column_slice(sqlite3_stmt *statement, int column) {
-    const void *bytes = sqlite3_column_blob(statement, column);
-    return gs_slice_make(bytes, (size_t)sqlite3_column_bytes(statement, column));
-}
-
 struct visiting {
     sqlite3 *db;
     struct gs_log_span span;
@@ -156,7 +152,7 @@ struct visiting {
 static int visit_checkpoint(const struct visiting *visiting, sqlite3_stmt *statement) {
     const uint64_t numbers[] = {(uint64_t)sqlite3_column_int64(statement, 0),
                                 (uint64_t)sqlite3_column_int64(statement, 1)};
-    struct gs_slice bytes = column_slice(statement, 3);
+    struct gs_slice bytes = gs_sqlite_bytes(statement, 3);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-core-v1", numbers, 2, bytes, hash);
     if (!hash_matches(statement, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visiting->span.last) {
@@ -169,7 +165,7 @@ static int visit_entries(const struct visiting *visiting, sqlite3_stmt *statemen
     const uint64_t numbers[] = {(uint64_t)sqlite3_column_int64(statement, 0),
                                 (uint64_t)sqlite3_column_int64(statement, 1),
                                 (uint64_t)sqlite3_column_int64(statement, 2)};
-    struct gs_slice bytes = column_slice(statement, 4);
+    struct gs_slice bytes = gs_sqlite_bytes(statement, 4);
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, bytes, hash);
     const bool is_intact = hash_matches(statement, 3, hash);
@@ -229,14 +225,14 @@ static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, 
 }
 
 static int visit_state(const struct visiting *visiting, sqlite3_stmt *statement, struct held *held) {
-    struct gs_slice type = column_slice(statement, 5);
-    struct gs_slice id = column_slice(statement, 6);
+    struct gs_slice type = gs_sqlite_bytes(statement, 5);
+    struct gs_slice id = gs_sqlite_bytes(statement, 6);
     bool is_next = gs_slice_compare(held->state.id, id) != 0 || gs_slice_compare(held->state.type, type) != 0;
     int error = is_next ? give(visiting, held) : 0;
     if (error != 0) {
         return error;
     }
-    const struct gs_slice marks = column_slice(statement, 7);
+    const struct gs_slice marks = gs_sqlite_bytes(statement, 7);
     held->names.length = 0;
     gs_buffer_append(&held->names, type.bytes, type.length);
     gs_buffer_append(&held->names, id.bytes, id.length);

@@ -3,6 +3,7 @@
  * `secure_delete` overwrites a row where it is deleted. When SQLite rebalances pages, however, it leaves copies of the
  * rows that it moves in the space between a page's cell pointers and its cells (sqlite.org/fileformat.html, 1.6). An
  * erasure could not find those copies without reading the whole file. SQLite never reads that space. */
+#include "gossip/bytes.h"
 #include "node/store/sqlite/impl.h"
 
 #include <string.h>
@@ -17,23 +18,15 @@ enum {
     LEAF_TABLE = 13
 };
 
-static uint32_t read_be(const uint8_t *at, int size) {
-    uint32_t number = 0;
-    for (int i = 0; i < size; i++) {
-        number = number << 8 | at[i];
-    }
-    return number;
-}
-
 /* Overflow and freelist pages begin with a page number. The first bytes of a b-tree page, read as a page number, are at
  * least 2^25, so a page is left alone only if the file is nearly large enough for that number. */
 static bool find_gap(const uint8_t *page, uint32_t size, uint64_t file_pages, uint32_t *ret_begin, uint32_t *ret_end) {
     const bool is_leaf = page[0] == LEAF_INDEX || page[0] == LEAF_TABLE;
-    if ((!is_leaf && page[0] != INTERIOR_INDEX && page[0] != INTERIOR_TABLE) || read_be(page, 4) / 2 <= file_pages) {
+    if ((!is_leaf && page[0] != INTERIOR_INDEX && page[0] != INTERIOR_TABLE) || gs_get_be(page, 4) / 2 <= file_pages) {
         return false;
     }
-    const uint32_t cells_at = read_be(page + 5, 2);
-    *ret_begin = (is_leaf ? 8U : 12U) + 2 * read_be(page + 3, 2);
+    const uint32_t cells_at = (uint32_t)gs_get_be(page + 5, 2);
+    *ret_begin = (is_leaf ? 8U : 12U) + 2 * (uint32_t)gs_get_be(page + 3, 2);
     *ret_end = cells_at == 0 ? PAGE_BYTES_MAX : cells_at;
     return *ret_begin < *ret_end && *ret_end <= size;
 }
@@ -47,7 +40,7 @@ static int write_page(sqlite3_file *file, const void *bytes, int length, sqlite3
     uint32_t end = 0;
     pages->size = offset + length > pages->size ? offset + length : pages->size;
     if (is_page && offset == 0) { /* the first page has only the header and the schema */
-        pages->has_pointer_map = read_be(page + AUTO_VACUUM_AT, 4) != 0;
+        pages->has_pointer_map = gs_get_be(page + AUTO_VACUUM_AT, 4) != 0;
     } else if (is_page && !pages->has_pointer_map &&
                find_gap(page, (uint32_t)length, (uint64_t)(pages->size / length), &begin, &end)) {
         memcpy(pages->copy, page, begin);
@@ -76,7 +69,7 @@ int gs_sqlite_wrap_pages(sqlite3_file *file) {
     if (pages->copy == NULL) {
         return result != SQLITE_OK ? result : SQLITE_NOMEM; /* SQLite closes the file */
     }
-    pages->has_pointer_map = read_be(auto_vacuum, 4) != 0;
+    pages->has_pointer_map = gs_get_be(auto_vacuum, 4) != 0;
     pages->methods.xWrite = write_page;
     pages->methods.xClose = close_file;
     file->pMethods = &pages->methods;

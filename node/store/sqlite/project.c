@@ -10,6 +10,7 @@
 #include "node/store/index/projection.h"
 #include "node/store/reason.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/values.h"
 
 #include <string.h>
 
@@ -18,18 +19,6 @@ enum {
     EVENT_BYTES = 2048,   /* for each event that a slice may have, so that large events delay no commit for long */
     RESTORE_EVENTS = 1024 /* in one slice */
 };
-
-/* Steps a statement whose parameters are bound: SQLITE_ROW, SQLITE_DONE or an error. The caller resets. */
-static int bind_names(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice id) {
-    int result = sqlite3_bind_text(statement, 1, (const char *)type.bytes, (int)type.length, SQLITE_STATIC);
-    return result != SQLITE_OK ? result
-                               : sqlite3_bind_text(statement, 2, (const char *)id.bytes, (int)id.length, SQLITE_STATIC);
-}
-
-static void release(sqlite3_stmt *statement) {
-    (void)sqlite3_reset(statement);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
-}
 
 /* Errors of this file travel as SQLite's, so that the end of the slice can tell a full disk from a broken one. */
 struct slice {
@@ -62,7 +51,7 @@ static int add_origin(struct slice *slice, const gs_origin *origin, uint32_t *re
         result = sqlite3_step(add);
         result = result == SQLITE_DONE ? SQLITE_OK : result;
     }
-    release(add);
+    gs_sqlite_release(add);
     *ret_number = (uint32_t)sqlite3_last_insert_rowid(slice->sqlite->db);
     return fail(slice, result);
 }
@@ -79,7 +68,7 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
         result = sqlite3_step(find);
     }
     int64_t number = result == SQLITE_ROW ? sqlite3_column_int64(find, 0) : 0;
-    release(find);
+    gs_sqlite_release(find);
     slice->origin = *origin;
     slice->origin_number = (uint32_t)number;
     if (result == SQLITE_DONE) {
@@ -100,7 +89,7 @@ static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_
     sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_STATE_BEFORE];
     const struct gs_projection_sink sink = {.context = slice, .origin = find_origin};
     struct gs_kept_state kept = {0};
-    int result = bind_names(find, type, id);
+    int result = gs_sqlite_bind_names(find, type, id);
     if (result == SQLITE_OK) {
         result = sqlite3_bind_int64(find, 3, (int64_t)slice->position);
     }
@@ -110,7 +99,7 @@ static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_
     int error = result == SQLITE_ROW    ? gs_sqlite_state_load(find, type, id, &kept)
                 : result == SQLITE_DONE ? 0
                                         : fail(slice, result);
-    release(find);
+    gs_sqlite_release(find);
     if (error == 0 && result == SQLITE_ROW) {
         error = gs_projection_vector(&sink, gs_slice_make(kept.state.bytes, kept.state.length), ret_vector);
         *ret_version = kept.version;
@@ -122,7 +111,7 @@ static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_
 static int load_row(struct slice *slice, struct gs_slice type, struct gs_slice id, uint64_t handle,
                     uint64_t *ret_version, struct gs_version_vector *ret_vector) {
     sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_AGGREGATE_FIND];
-    int result = bind_names(find, type, id);
+    int result = gs_sqlite_bind_names(find, type, id);
     int error = 0;
     if (result == SQLITE_OK) {
         result = sqlite3_step(find);
@@ -134,7 +123,7 @@ static int load_row(struct slice *slice, struct gs_slice type, struct gs_slice i
         error = gs_version_vector_read(&vector, ret_vector);
         result = SQLITE_OK;
     }
-    release(find);
+    gs_sqlite_release(find);
     if (result == SQLITE_DONE) {
         return slice->sqlite->base.log_base.position > 0 ? load_from_state(slice, type, id, ret_version, ret_vector)
                                                          : 0;
@@ -178,7 +167,7 @@ static int add_versions(void *context, uint64_t position, struct gs_slice list) 
         result = sqlite3_step(add);
         result = result == SQLITE_DONE ? SQLITE_OK : result;
     }
-    release(add);
+    gs_sqlite_release(add);
     return fail(slice, result);
 }
 
@@ -191,7 +180,7 @@ static int load_positions(struct gs_sqlite *sqlite) {
         sqlite->indexed = sqlite->merged = merged < sqlite->listed ? merged : sqlite->listed;
         sqlite->indexed_known = true;
     }
-    release(positions);
+    gs_sqlite_release(positions);
     sqlite->base.stored = sqlite->next_position - 1;
     sqlite->base.projected = sqlite->indexed;
     return result == SQLITE_ROW ? 0 : gs_sqlite_error(result);
@@ -228,11 +217,11 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
         error = error != 0 ? error : gs_projection_record(projection, position, loaded.record);
         gs_buffer_close(&room);
         projection->earlier_list = (struct gs_slice){0};
-        release(slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND]);
+        gs_sqlite_release(slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND]);
     } else if (result != SQLITE_DONE || position > slice->sqlite->base.log_base.position) {
         error = result == SQLITE_DONE ? GS_ECORRUPT : fail(slice, result);
     }
-    release(row);
+    gs_sqlite_release(row);
     return error;
 }
 

@@ -25,9 +25,5 @@ int gs_sqlite_write_shard(struct gs_store *store, struct gs_shard shard) {
     (void)snprintf(sql, sizeof sql, "INSERT OR IGNORE INTO shard VALUES (1, %u, %u)", shard.index, shard.count);
     int result = gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE);
     result = result == SQLITE_OK ? sqlite3_exec(sqlite->db, sql, NULL, NULL, NULL) : result;
-    if (result != SQLITE_OK) {
-        return gs_sqlite_undo(sqlite, result, false);
-    }
-    result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
-    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
+    return gs_sqlite_end_write(sqlite, result);
 }

@@ -25,7 +25,8 @@ int gs_sqlite_query_split(sqlite3 *db, struct gs_split_state *ret_state) {
     return error;
 }
 
-int gs_sqlite_query_split_part(sqlite3 *db, uint64_t number, struct gs_split_part *part) {
+static int read_part(struct gs_store *store, uint64_t number, struct gs_split_part *part) {
+    sqlite3 *db = gs_sqlite_of(store)->db;
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_prepare_v2(db, "SELECT path, bytes FROM split_files WHERE part = ?1", -1, &statement, NULL);
     result = result == SQLITE_OK ? sqlite3_bind_int64(statement, 1, (int64_t)number) : result;
@@ -44,18 +45,6 @@ static int read_state(struct gs_store *store, struct gs_split_state *ret_state) 
     return gs_sqlite_query_split(gs_sqlite_of(store)->db, ret_state);
 }
 
-static int read_part(struct gs_store *store, uint64_t number, struct gs_split_part *part) {
-    return gs_sqlite_query_split_part(gs_sqlite_of(store)->db, number, part);
-}
-
-static int end_transaction(struct gs_sqlite *sqlite, int result) {
-    if (result != SQLITE_OK) {
-        return gs_sqlite_undo(sqlite, result, false);
-    }
-    result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
-    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
-}
-
 static int write_state(struct gs_store *store, const struct gs_split_state *state) {
     struct gs_sqlite *sqlite = gs_sqlite_of(store);
     char sql[GS_SPLIT_ROW_SQL_SIZE];
@@ -64,7 +53,7 @@ static int write_state(struct gs_store *store, const struct gs_split_state *stat
         return error;
     }
     const int result = gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE);
-    return end_transaction(sqlite, result == SQLITE_OK ? sqlite3_exec(sqlite->db, sql, NULL, NULL, NULL) : result);
+    return gs_sqlite_end_write(sqlite, result == SQLITE_OK ? sqlite3_exec(sqlite->db, sql, NULL, NULL, NULL) : result);
 }
 
 static int add_part(struct gs_store *store, uint64_t number, const struct gs_split_part *part) {
@@ -84,7 +73,7 @@ static int add_part(struct gs_store *store, uint64_t number, const struct gs_spl
     }
     result = result == SQLITE_OK ? sqlite3_step(statement) : result;
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return end_transaction(sqlite, result == SQLITE_DONE ? SQLITE_OK : result);
+    return gs_sqlite_end_write(sqlite, result == SQLITE_DONE ? SQLITE_OK : result);
 }
 
 const struct gs_split_methods gs_sqlite_split = {

@@ -10,7 +10,5 @@ extern const struct gs_split_methods gs_sqlite_split;
 
 /* gs_split_methods.read over any connection. The schema may be that of an earlier release. */
 int gs_sqlite_query_split(sqlite3 *db, struct gs_split_state *ret_state);
-/* gs_split_methods.read_part over any connection. */
-int gs_sqlite_query_split_part(sqlite3 *db, uint64_t number, struct gs_split_part *part);
 
 #endif

@@ -22,24 +22,23 @@ static int query(sqlite3 *db, const char *sql, const struct gs_state_key *key, s
     return result == SQLITE_OK ? run(*ret_statement, key) : result;
 }
 
-static int list(struct gs_store *store, const struct gs_state_key *from, gs_state_key_fn visit, void *context) {
+static int list(struct gs_store *store, const struct gs_state_key *from, struct gs_state_page *page) {
     static const char sql[] =
         "SELECT type, id, version FROM aggregate_states WHERE (type, id, version) >= (?1, ?2, ?3) "
         "ORDER BY type, id, version";
     sqlite3_stmt *rows = NULL;
     int result = query(gs_sqlite_of(store)->db, sql, from, &rows);
-    int error = 0;
-    for (int i = 0; error == 0 && result == SQLITE_ROW && i < GS_STATE_PAGE_KEYS; i++) {
+    for (int i = 0; result == SQLITE_ROW && i < GS_STATE_PAGE_KEYS; i++) {
         const unsigned char *type = sqlite3_column_text(rows, 0);
         const unsigned char *id = sqlite3_column_text(rows, 1);
-        error =
-            visit(context, &(struct gs_state_key){.type = gs_slice_make(type, (size_t)sqlite3_column_bytes(rows, 0)),
-                                                  .id = gs_slice_make(id, (size_t)sqlite3_column_bytes(rows, 1)),
-                                                  .version = (uint64_t)sqlite3_column_int64(rows, 2)});
+        gs_state_page_add(page,
+                          &(struct gs_state_key){.type = gs_slice_make(type, (size_t)sqlite3_column_bytes(rows, 0)),
+                                                 .id = gs_slice_make(id, (size_t)sqlite3_column_bytes(rows, 1)),
+                                                 .version = (uint64_t)sqlite3_column_int64(rows, 2)});
         result = sqlite3_step(rows);
     }
     (void)sqlite3_finalize(rows); /* repeats the error of the step */
-    return result == SQLITE_ROW || result == SQLITE_DONE ? error : gs_sqlite_error(result);
+    return result == SQLITE_ROW || result == SQLITE_DONE ? 0 : gs_sqlite_error(result);
 }
 
 struct keys {

@@ -1,6 +1,7 @@
 #include "node/store/log/truncate.h"
 #include "node/store/failpoint.h"
 #include "node/store/sqlite/impl.h"
+#include "node/store/sqlite/values.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -23,11 +24,6 @@ static int fail(struct step *step, int result) {
     return gs_sqlite_error(result);
 }
 
-static void release(sqlite3_stmt *statement) {
-    (void)sqlite3_reset(statement);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
-}
-
 static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_record_fn visit, void *visit_context) {
     struct step *step = context;
     sqlite3_stmt *replay = step->sqlite->statements[GS_SQLITE_REPLAY];
@@ -44,7 +40,7 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
         error = error == 0 ? visit(visit_context, row.position, row.record) : error;
         gs_buffer_close(&room);
     }
-    release(replay);
+    gs_sqlite_release(replay);
     return error;
 }
 
@@ -69,7 +65,7 @@ static int run(struct step *step, enum gs_sqlite_statement which, const struct g
     if (found && ret_number != NULL) {
         *ret_number = (uint64_t)sqlite3_column_int64(statement, 0);
     }
-    release(statement);
+    gs_sqlite_release(statement);
     if (ret_found != NULL) {
         *ret_found = found;
     }

@@ -650,10 +650,6 @@ static void submit(struct gs_store_thread *thread, struct job *job) {
     uv_cond_signal(&thread->wake);
 }
 
-int gs_store_thread_append(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count) {
-    return count > 0 ? gs_store_thread_commit(thread, tag, records, count, &(struct gs_note_changes){0}) : GS_EINVAL;
-}
-
 /* The job takes the place and the notes of a last job that has only notes, which saves a transaction. */
 static void submit_commit(struct gs_store_thread *thread, struct job *job) {
     thread->outstanding += job->type == JOB_NOTES ? 0 : 1;

@@ -49,12 +49,10 @@ struct gs_store_callbacks {
 int gs_store_thread_start(uv_loop_t *loop, struct gs_store *store, const struct gs_store_callbacks *callbacks,
                           struct gs_store_thread **ret_thread);
 
-/* Takes the contents of `records` (the buffer becomes empty) on success. `tag` comes back with the completion.
- * GS_EOVERLOADED (GS_STORE_JOBS_MAX), GS_ESHUTDOWN (after stop). */
-int gs_store_thread_append(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count);
-/* The same, and commits the rows of `notes` with the records. If `count` is 0, `records` is ignored, no completion
- * follows, and the queue has no limit, because the notes join those that are still waiting. A file of `notes` that
- * cannot be written fails no commit, and is tried again every second. Takes the contents of `notes` on success. */
+/* Commits `records` with the rows of `notes`, and takes the contents of both (the buffer becomes empty) on success.
+ * `tag` comes back with the completion. GS_EOVERLOADED (GS_STORE_JOBS_MAX), GS_ESHUTDOWN (after stop). If `count` is 0,
+ * `records` is ignored, no completion follows, and the queue has no limit, because the notes join those that are still
+ * waiting. A file of `notes` that cannot be written fails no commit, and is tried again every second. */
 int gs_store_thread_commit(struct gs_store_thread *thread, uint64_t tag, struct gs_buffer *records, uint32_t count,
                            struct gs_note_changes *notes);
 /* Takes the contents of `have` on success. Errors as above. */

@@ -109,7 +109,7 @@ static int append(struct running *running, uint64_t tag) {
     struct gs_buffer records = {0};
     const struct test_author before = running->author;
     test_author_batch(&running->author, 1, 500, &records);
-    int error = gs_store_thread_append(running->seen.thread, tag, &records, 1);
+    int error = gs_store_thread_commit(running->seen.thread, tag, &records, 1, &(struct gs_note_changes){0});
     if (error == 0) {
         assert_null(records.bytes);
         assert_int_equal(records.length, 0);

@@ -111,8 +111,7 @@ static void put_label(struct gs_pg_labels *labels, const struct gs_pg_event *eve
 }
 
 /* Finds or adds the event's label of that kind. The number is 0 for a template that is not common. */
-static void find_label(struct gs_pg_labels *labels, const struct gs_pg_event *event, enum label_kind kind,
-                       uint64_t *ret_number) {
+static uint64_t find_label(struct gs_pg_labels *labels, const struct gs_pg_event *event, enum label_kind kind) {
     const struct gs_slice name = kind == ACTOR ? event->actor : event->event->event_type;
     const int32_t prefix[] = {(int32_t)kind, event->month, (int32_t)name.length};
     struct gs_buffer *key = &labels->key;
@@ -122,17 +121,17 @@ static void find_label(struct gs_pg_labels *labels, const struct gs_pg_event *ev
     gs_buffer_append(key, labels->template.pattern.bytes, kind == TEMPLATE ? labels->template.pattern.length : 0);
     struct label *label = (struct label *)gs_table_find(&labels->table, slice_of(key));
     if (label != NULL || (kind == TEMPLATE && !is_common(labels, event->aggregate))) {
-        *ret_number = label != NULL ? label->number : 0;
-        return;
+        return label != NULL ? label->number : 0;
     }
     label = gs_arena_alloc(&labels->arena, sizeof *label + key->length);
     put_label(labels, event, kind);
     memcpy(label->key, key->bytes, key->length);
     label->entry.key = gs_slice_make(label->key, key->length);
-    *ret_number = label->number = labels->next;
+    label->number = labels->next;
     labels->next += 2;
     labels->bytes += sizeof *label + key->length;
     gs_table_insert(&labels->table, &label->entry);
+    return label->number;
 }
 
 static uint8_t nibble_of(uint8_t character) {
@@ -215,24 +214,23 @@ static void put_arguments(struct gs_buffer *row, struct gs_buffer *text, struct 
     }
 }
 
-static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
+static void put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     struct gs_pg_labels *labels = slice->projector->labels;
     struct gs_buffer *json = &slice->json[GS_PG_OPS];
     struct gs_buffer *row = &slice->events;
-    uint64_t actor = 0;
     uint64_t shape = 0;
     for (int i = GS_PG_OPS + 1; i < GS_PG_EVENT_PARTS; i++) {
         gs_buffer_byte(json, GS_TEMPLATE_SEPARATOR);
         gs_buffer_append(json, slice->json[i].bytes, slice->json[i].length);
     }
     gs_pg_replace_nul_escapes(json);
-    find_label(labels, event, ACTOR, &actor);
+    const uint64_t actor = find_label(labels, event, ACTOR);
     if (gs_event_template_split(&labels->template, slice_of(json), event->event->changes[event->change].aggregate_id)) {
-        find_label(labels, event, TEMPLATE, &shape);
+        shape = find_label(labels, event, TEMPLATE);
     }
     const bool is_whole = shape == 0;
     if (is_whole) {
-        find_label(labels, event, WHOLE, &shape);
+        shape = find_label(labels, event, WHOLE);
     }
     labels->rows++;
     gs_pg_copy_row(row, 4);
@@ -245,7 +243,6 @@ static int put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     } else {
         put_arguments(row, &labels->text, &labels->template);
     }
-    return 0;
 }
 
 static int add_month(struct gs_pg_projector *projector, int month) {

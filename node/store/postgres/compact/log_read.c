@@ -1,4 +1,5 @@
 /* Answers the plain statements that read the log, by merging rows and segments into results of the same form. */
+#include "gossip/bytes.h"
 #include "node/store/postgres/compact/log_segments.h"
 #include "node/store/postgres/copy.h"
 #include "node/store/postgres/impl.h"
@@ -106,11 +107,7 @@ bool gs_pg_log_open(struct gs_pg_link *link, struct gs_slice records, uint64_t l
 }
 
 static uint64_t number_at(const void *bytes) {
-    uint64_t number = 0;
-    for (int i = 0; i < 8; i++) {
-        number = number << 8 | ((const uint8_t *)bytes)[i];
-    }
-    return number;
+    return gs_get_be(bytes, 8);
 }
 
 static bool set_bytes(PGresult *result, int row, int column, const void *bytes, size_t length) {
@@ -119,9 +116,7 @@ static bool set_bytes(PGresult *result, int row, int column, const void *bytes, 
 
 static bool set_number(PGresult *result, int row, int column, uint64_t number) {
     uint8_t bytes[8];
-    for (int i = 7; i >= 0; i--, number >>= 8) {
-        bytes[i] = (uint8_t)number;
-    }
+    gs_put_be(bytes, number, 8);
     return set_bytes(result, row, column, bytes, sizeof bytes);
 }
 
