@@ -1,4 +1,4 @@
-/* Big-endian numbers in fixed places: heads of batches and frames. Private to gossip. */
+/* Big-endian numbers in fixed places, such as the heads of batches and frames. */
 #ifndef GS_GOSSIP_BYTES_H
 #define GS_GOSSIP_BYTES_H
 
