@@ -528,6 +528,8 @@ class Return(ReturnCase):
         post(self.eu, event("stats/meanwhile", increment("/n")))
         wait_for("the heir fires the timer", lambda: self.eu.state("hero/ada").get("ticks") == 1)
         self.reconnect()
+        # Requests learn of the fence's end up to 100 ms later than /cluster. Until then, a lost cursor gets `draining`.
+        wait_for("the end of the fence", lambda: read(self.ap, "/health/ready?players=true"))
 
         assert_replicated("hero/ada", {"name": "Ada", "ticks": 1}, *self.cluster)
         assert_replicated("stats/paid", {}, *self.cluster)
