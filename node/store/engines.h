@@ -39,7 +39,7 @@ int gs_sqlite_dump(const char *from, const char *to, struct gs_problem *problem)
  * installed, or the URL or the archive is invalid), GS_EIO, GS_ENOMEM. */
 int gs_postgres_check_dump(const char *path, struct gs_problem *problem);
 int gs_postgres_dump(const char *url, const char *to, struct gs_problem *problem);
-#define GS_PG_LOADER "globalstate-load" /* the application name of the sessions that load a dump */
+#define GS_PG_RESTORER "globalstate-load" /* the application name of the sessions that restore a dump */
 #define GS_POSTGRES_OCCUPIED \
     "the database already has a schema global_state; use an empty database or rename the schema"
 

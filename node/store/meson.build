@@ -168,7 +168,7 @@ store_lib = static_library(
     'postgres/copy.c',
     'postgres/cut.c',
     'postgres/dump.c',
-    'postgres/load.c',
+    'postgres/dump_restore.c',
     'postgres/event_actors.c',
     'postgres/event_rows.c',
     'postgres/fence.c',

@@ -1,4 +1,4 @@
-/* What load.c and setup.c need of a dump. The functions have the errors of gs_postgres_dump. */
+/* What dump_restore.c and setup.c need of a dump. The functions have the errors of gs_postgres_dump. */
 #ifndef GS_NODE_STORE_POSTGRES_DUMP_H
 #define GS_NODE_STORE_POSTGRES_DUMP_H
 

@@ -28,8 +28,8 @@
 #include "node/store/log/chain.h"
 #include "node/store/log/row.h"
 #include "node/store/postgres/compact/log_segments.h"
+#include "node/store/postgres/dump_restore.h"
 #include "node/store/postgres/layout.h"
-#include "node/store/postgres/load.h"
 #include "node/store/postgres/project.h"
 #include "node/store/postgres/sampler.h"
 #include "node/store/postgres/witness.h"
@@ -76,9 +76,9 @@ struct gs_postgres {
     bool is_migration_blocked; /* by a lock, at the last attempt */
     bool is_taken;             /* another process held the writer's lock at the last attempt */
     enum gs_pg_purpose purpose;
-    const char *dump;       /* borrowed while the store is being opened; what a restore loads, or NULL */
-    struct gs_pg_load load; /* of `dump` */
-    bool expires_when_idle; /* see gs_pg_lease_watch */
+    const char *dump; /* borrowed while the store is being opened; the dump to restore, or NULL */
+    struct gs_pg_dump_restore dump_restore; /* of `dump` */
+    bool expires_when_idle;                 /* see gs_pg_lease_watch */
 };
 
 struct gs_postgres *gs_postgres_of(struct gs_store *store);
@@ -156,7 +156,7 @@ int gs_postgres_open_converting(const char *url, struct gs_store **ret_store, st
 /* postgres/restore.c: GS_EINVAL if the database is marked as unfinished, or the link's error. */
 int gs_pg_check_finished(struct gs_pg_link *link);
 /* Marks and empties the database, and loads `dump`, under the writer's lock. GS_EBUSY if it has a finished store, or
- * the error of the link or of gs_pg_load_begin. */
+ * the error of the link or of gs_pg_dump_restore_begin. */
 int gs_pg_begin_restore(struct gs_postgres *postgres);
 
 /* postgres/base.c */

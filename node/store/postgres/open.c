@@ -140,7 +140,7 @@ static void postgres_close(struct gs_store *store) {
     gs_pg_link_close(&postgres->link);
     gs_pg_sampler_close(&postgres->sampler);
     gs_pg_projector_close(&postgres->projector);
-    gs_pg_load_close(&postgres->load);
+    gs_pg_dump_restore_close(&postgres->dump_restore);
     gs_chain_close(&postgres->chain);
     gs_base_close(&store->log_base);
     pthread_mutex_destroy(&postgres->witness.lock);

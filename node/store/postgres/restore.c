@@ -12,7 +12,7 @@
  * own sequences. A pg_restore outlives a restore that is killed. */
 #define EMPTY_IF_MARKED                                                                                                \
     "IF " IS_MARKED " THEN PERFORM pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = session_user AND "  \
-    "datname = current_database() AND application_name = '" GS_PG_LOADER "'; "                                         \
+    "datname = current_database() AND application_name = '" GS_PG_RESTORER "'; "                                       \
     "EXECUTE (SELECT string_agg(format('DROP %s IF EXISTS %s CASCADE', type, identity), '; ' "                         \
     "ORDER BY type <> 'table') FROM pg_depend, "                                                                       \
     "pg_identify_object(classid, objid, 0) WHERE refclassid = 'pg_namespace'::regclass AND refobjid = " SCHEMA         \
@@ -81,8 +81,9 @@ int gs_pg_begin_restore(struct gs_postgres *postgres) {
         return error != 0 ? error : gs_pg_link_command(link, GS_PG_CREATE_MIGRATIONS);
     }
     const int server = PQserverVersion(link->conn) / 10000;
-    error = gs_pg_load_begin(&postgres->load, postgres->url, server, postgres->dump);
-    (void)snprintf(link->trouble, sizeof link->trouble, "%.*s", GS_PG_TROUBLE_MAX - 1, postgres->load.problem.detail);
+    error = gs_pg_dump_restore_begin(&postgres->dump_restore, postgres->url, server, postgres->dump);
+    (void)snprintf(link->trouble, sizeof link->trouble, "%.*s", GS_PG_TROUBLE_MAX - 1,
+                   postgres->dump_restore.problem.detail);
     return error;
 }
 
@@ -90,12 +91,12 @@ int gs_pg_begin_restore(struct gs_postgres *postgres) {
  * statistics object can make ANALYZE fail. */
 static int add(struct gs_store *store, struct gs_buffer *warnings, struct gs_problem *problem) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    struct gs_pg_load *load = &postgres->load;
+    struct gs_pg_dump_restore *restore = &postgres->dump_restore;
     int error = gs_pg_problem(postgres, gs_pg_layout_analyze(&postgres->link), problem);
-    if (error == 0 && load->count > 0 && (error = gs_pg_load_additions(load, postgres->url)) != 0) {
-        return gs_problem_set(problem, error, nullptr, "%s", load->problem.detail);
+    if (error == 0 && restore->count > 0 && (error = gs_pg_dump_restore_additions(restore, postgres->url)) != 0) {
+        return gs_problem_set(problem, error, nullptr, "%s", restore->problem.detail);
     }
-    gs_buffer_append(warnings, load->warnings.bytes, load->warnings.length);
+    gs_buffer_append(warnings, restore->warnings.bytes, restore->warnings.length);
     return error;
 }
 
@@ -117,5 +118,5 @@ const struct gs_restore_methods gs_postgres_restore = {.check_finished = check_f
                                                        .begin = gs_postgres_open_unfinished,
                                                        .add = add,
                                                        .finish = finish,
-                                                       .predict = gs_pg_load_predict,
+                                                       .predict = gs_pg_dump_restore_predict,
                                                        .discard = discard};

@@ -1,4 +1,4 @@
-#include "node/store/postgres/load.h"
+#include "node/store/postgres/dump_restore.h"
 
 #include "node/store/engines.h"
 #include "node/store/postgres/client_programs.h"
@@ -50,11 +50,11 @@ static enum stage choose_stage(const struct gs_pg_entry *entry, enum stage secti
 }
 
 /* Appends the entries of the section that precedes or follows the rows, except the schema itself, which exists. */
-static int list_section(struct gs_pg_load *load, enum stage section) {
+static int list_section(struct gs_pg_dump_restore *restore, enum stage section) {
     char *option = section == BEFORE_ROWS ? "--section=pre-data" : "--section=post-data";
-    char *const arguments[] = {load->program, "--list", option, "--", load->path, nullptr};
+    char *const arguments[] = {restore->program, "--list", option, "--", restore->path, nullptr};
     char *list = nullptr, *rest = nullptr;
-    const int error = gs_pg_program_run(nullptr, arguments, "", &list, &load->problem);
+    const int error = gs_pg_program_run(nullptr, arguments, "", &list, &restore->problem);
     for (char *line = error == 0 ? strtok_r(list, "\n", &rest) : nullptr; line != nullptr;
          line = strtok_r(nullptr, "\n", &rest)) {
         struct gs_pg_entry entry = {};
@@ -67,19 +67,19 @@ static int list_section(struct gs_pg_load *load, enum stage section) {
         entry.name[owner != nullptr ? (size_t)(owner - entry.name) : strlen(entry.name)] = '\0';
         entry.kind[strlen(entry.kind) - 1] = '\0';
         entry.stage = choose_stage(&entry, section);
-        gs_array_grow(nullptr, &load->entries, load->count, &load->capacity, 256, sizeof entry);
-        load->entries[load->count++] = entry;
+        gs_array_grow(nullptr, &restore->entries, restore->count, &restore->capacity, 256, sizeof entry);
+        restore->entries[restore->count++] = entry;
     }
     free(list);
     return error;
 }
 
 /* Returns the SQL of the entries in `list`, after pg_restore's settings for the session. The caller frees it. */
-static int write_script(struct gs_pg_load *load, const char *list, bool has_tablespaces, char **ret_script) {
+static int write_script(struct gs_pg_dump_restore *restore, const char *list, bool has_tablespaces, char **ret_script) {
     char *option = has_tablespaces ? "--" : "--no-tablespaces";
     char *const arguments[] = {
-        load->program, "--use-list=/proc/self/fd/0", "--file=-", "--no-owner", option, load->path, nullptr};
-    const int error = gs_pg_program_run(nullptr, arguments, list, ret_script, &load->problem);
+        restore->program, "--use-list=/proc/self/fd/0", "--file=-", "--no-owner", option, restore->path, nullptr};
+    const int error = gs_pg_program_run(nullptr, arguments, list, ret_script, &restore->problem);
     /* The script is enclosed in the commands \restrict and \unrestrict of psql, which become comments. */
     char *first = error == 0 ? strstr(*ret_script, "\n\\restrict ") : nullptr;
     if (first != nullptr) {
@@ -90,9 +90,10 @@ static int write_script(struct gs_pg_load *load, const char *list, bool has_tabl
 }
 
 /* Adds a warning with the SQL of the entry. The comments around that SQL tell where the session's settings end. */
-static int warn(struct gs_pg_load *load, const struct gs_pg_entry *entry, const char *fate, const char *cause) {
+static int warn(struct gs_pg_dump_restore *restore, const struct gs_pg_entry *entry, const char *fate,
+                const char *cause) {
     char *script = nullptr;
-    const int error = write_script(load, entry->line, true, &script);
+    const int error = write_script(restore, entry->line, true, &script);
     if (error == 0) {
         const char *title = strstr(script, "\n-- Name: ");
         const char *start = title != nullptr ? strstr(title, "\n\n") : nullptr;
@@ -100,7 +101,7 @@ static int warn(struct gs_pg_load *load, const struct gs_pg_entry *entry, const 
         if (end != nullptr) {
             *end = '\0';
         }
-        gs_restore_warn(&load->warnings, start != nullptr ? start + 2 : script, "%s %s %s: %s", entry->kind,
+        gs_restore_warn(&restore->warnings, start != nullptr ? start + 2 : script, "%s %s %s: %s", entry->kind,
                         entry->name, fate, cause);
     }
     free(script);
@@ -108,15 +109,15 @@ static int warn(struct gs_pg_load *load, const struct gs_pg_entry *entry, const 
 }
 
 /* Creates the entries in `list` in one transaction. GS_EIO means that the server has rejected them. */
-static int create(struct gs_pg_load *load, struct gs_pg_link *link, const char *list, bool has_tablespaces) {
+static int create(struct gs_pg_dump_restore *restore, struct gs_pg_link *link, const char *list, bool has_tablespaces) {
     char *script = nullptr;
-    if (write_script(load, list, has_tablespaces, &script) != 0) {
+    if (write_script(restore, list, has_tablespaces, &script) != 0) {
         return GS_ESTORE;
     }
     int error = gs_pg_link_command(link, script);
     error = error != 0 ? error : gs_pg_link_command(link, "RESET default_tablespace");
     free(script);
-    return error == 0 ? 0 : gs_problem_set(&load->problem, error, nullptr, "%s", link->trouble);
+    return error == 0 ? 0 : gs_problem_set(&restore->problem, error, nullptr, "%s", link->trouble);
 }
 
 /* The server has rejected a statement because an object is missing or forbidden, or a function has failed. */
@@ -126,22 +127,22 @@ static bool lacks_object(const struct gs_pg_link *link) {
 }
 
 /* Creates one entry, if necessary in the default tablespace. If it is a failing addition, it is due last. */
-static int create_entry(struct gs_pg_load *load, struct gs_pg_link *link, struct gs_pg_entry *entry) {
+static int create_entry(struct gs_pg_dump_restore *restore, struct gs_pg_link *link, struct gs_pg_entry *entry) {
     char cause[GS_PG_TROUBLE_MAX];
-    int error = create(load, link, entry->line, true);
+    int error = create(restore, link, entry->line, true);
     if (error == GS_EIO && lacks_object(link)) {
         memcpy(cause, link->trouble, sizeof cause);
-        error = create(load, link, entry->line, false);
-        error = error != 0 ? error : warn(load, entry, "is in the default tablespace", cause);
+        error = create(restore, link, entry->line, false);
+        error = error != 0 ? error : warn(restore, entry, "is in the default tablespace", cause);
     }
     if (error == GS_EIO && entry->stage == LAST) {
-        return warn(load, entry, "was not restored", link->trouble);
+        return warn(restore, entry, "was not restored", link->trouble);
     }
     if (error != GS_EIO || !lacks_object(link)) {
         return error;
     }
     if (is_among(entry->kind, "|TABLE|SEQUENCE|")) {
-        return gs_problem_set(&load->problem, GS_EINVAL, nullptr, "create what %s %s needs, and restore again: %s",
+        return gs_problem_set(&restore->problem, GS_EINVAL, nullptr, "create what %s %s needs, and restore again: %s",
                               entry->kind, entry->name, link->trouble);
     }
     entry->stage = LAST;
@@ -150,7 +151,7 @@ static int create_entry(struct gs_pg_load *load, struct gs_pg_link *link, struct
 
 /* Forced row security applies to the owner too. It ends on a table if no policy admits the node's role, or if an
  * addition has failed, which may have been a policy. It stays in effect for other roles. */
-static int admit_node(struct gs_pg_load *load, struct gs_pg_link *link, bool has_failure) {
+static int admit_node(struct gs_pg_dump_restore *restore, struct gs_pg_link *link, bool has_failure) {
     PGresult *tables = nullptr;
     int error = gs_pg_link_query(
         link,
@@ -163,81 +164,82 @@ static int admit_node(struct gs_pg_load *load, struct gs_pg_link *link, bool has
     for (int row = 0; error == 0 && row < PQntuples(tables); row++) {
         if (has_failure || PQgetvalue(tables, row, 3)[0] == 'f') {
             error = gs_pg_link_command(link, PQgetvalue(tables, row, 1));
-            gs_restore_warn(&load->warnings, PQgetvalue(tables, row, 2),
+            gs_restore_warn(&restore->warnings, PQgetvalue(tables, row, 2),
                             "row security no longer applies to the owner of %s, because it could lock the node out",
                             PQgetvalue(tables, row, 0));
         }
     }
     PQclear(tables);
-    return error == 0 ? 0 : gs_problem_set(&load->problem, error, nullptr, "%s", link->trouble);
+    return error == 0 ? 0 : gs_problem_set(&restore->problem, error, nullptr, "%s", link->trouble);
 }
 
 /* Creates the entries that are due. If the server rejects them together, it receives them one by one. */
-static int run_stage(struct gs_pg_load *load, const char *url, enum stage stage) {
+static int run_stage(struct gs_pg_dump_restore *restore, const char *url, enum stage stage) {
     struct gs_pg_link link = {};
     struct gs_buffer list = {};
-    int error = gs_pg_link_open(&link, url, GS_PG_LOADER);
+    int error = gs_pg_link_open(&link, url, GS_PG_RESTORER);
     if (error != 0) {
-        return gs_problem_set(&load->problem, error, nullptr, "%s", link.trouble);
+        return gs_problem_set(&restore->problem, error, nullptr, "%s", link.trouble);
     }
     link.wait_ms = -1; /* tables of any size */
-    for (uint32_t i = 0; i < load->count; i++) {
-        gs_buffer_printf(&list, "%s%s\n", load->entries[i].stage == stage ? "" : ";", load->entries[i].line);
+    for (uint32_t i = 0; i < restore->count; i++) {
+        gs_buffer_printf(&list, "%s%s\n", restore->entries[i].stage == stage ? "" : ";", restore->entries[i].line);
     }
     gs_buffer_byte(&list, '\0');
     /* The settings come first, because some of them decide how the server reads the text of a query. */
-    error = create(load, &link, "", true);
-    error = error != 0 ? error : create(load, &link, (const char *)list.bytes, true);
+    error = create(restore, &link, "", true);
+    error = error != 0 ? error : create(restore, &link, (const char *)list.bytes, true);
     const bool has_failure = error == GS_EIO;
     error = has_failure ? 0 : error;
-    for (uint32_t i = 0; has_failure && error == 0 && i < load->count; i++) {
-        error = load->entries[i].stage == stage ? create_entry(load, &link, &load->entries[i]) : 0;
+    for (uint32_t i = 0; has_failure && error == 0 && i < restore->count; i++) {
+        error = restore->entries[i].stage == stage ? create_entry(restore, &link, &restore->entries[i]) : 0;
     }
-    error = error != 0 || stage != LAST ? error : admit_node(load, &link, has_failure);
+    error = error != 0 || stage != LAST ? error : admit_node(restore, &link, has_failure);
     gs_buffer_close(&list);
     gs_pg_link_close(&link);
     return error;
 }
 
 /* Lists the entries, and adds the warnings that do not depend on the destination. */
-static int open_dump(struct gs_pg_load *load, const char *path, int server, bool with_needs) {
-    (void)snprintf(load->path, sizeof load->path, "%s", path);
-    int error = gs_pg_dump_find_reader(path, server, load->program, &load->problem);
-    error = error != 0 ? error : list_section(load, BEFORE_ROWS);
-    error = error != 0 ? error : list_section(load, AFTER_ROWS);
-    for (uint32_t i = 0; error == 0 && i < load->count; i++) {
-        if (load->entries[i].stage == NEVER) {
-            error = warn(load, &load->entries[i], "is omitted", "a restore drops all grants");
+static int open_dump(struct gs_pg_dump_restore *restore, const char *path, int server, bool with_needs) {
+    (void)snprintf(restore->path, sizeof restore->path, "%s", path);
+    int error = gs_pg_dump_find_reader(path, server, restore->program, &restore->problem);
+    error = error != 0 ? error : list_section(restore, BEFORE_ROWS);
+    error = error != 0 ? error : list_section(restore, AFTER_ROWS);
+    for (uint32_t i = 0; error == 0 && i < restore->count; i++) {
+        if (restore->entries[i].stage == NEVER) {
+            error = warn(restore, &restore->entries[i], "is omitted", "a restore drops all grants");
         }
     }
-    gs_pg_dump_read_warnings(path, with_needs, &load->warnings);
+    gs_pg_dump_read_warnings(path, with_needs, &restore->warnings);
     return error;
 }
 
-int gs_pg_load_begin(struct gs_pg_load *load, const char *url, int server, const char *path) {
+int gs_pg_dump_restore_begin(struct gs_pg_dump_restore *restore, const char *url, int server, const char *path) {
     /* pg_restore connects only with --dbname. It takes the other parameters from the environment. */
-    char database[] = "--dbname=postgresql://?application_name=" GS_PG_LOADER;
-    char *const load_rows[] = {load->program, "--section=data", "--single-transaction", "--no-password", database, "--",
-                               load->path,    nullptr};
-    int error = open_dump(load, path, server, false);
-    error = error != 0 ? error : run_stage(load, url, BEFORE_ROWS);
-    error = error != 0 ? error : gs_pg_program_run(url, load_rows, "", nullptr, &load->problem);
-    return error != 0 ? error : run_stage(load, url, AFTER_ROWS);
+    char database[] = "--dbname=postgresql://?application_name=" GS_PG_RESTORER;
+    char *const restore_rows[] = {restore->program, "--section=data", "--single-transaction",
+                                  "--no-password",  database,         "--",
+                                  restore->path,    nullptr};
+    int error = open_dump(restore, path, server, false);
+    error = error != 0 ? error : run_stage(restore, url, BEFORE_ROWS);
+    error = error != 0 ? error : gs_pg_program_run(url, restore_rows, "", nullptr, &restore->problem);
+    return error != 0 ? error : run_stage(restore, url, AFTER_ROWS);
 }
 
-int gs_pg_load_additions(struct gs_pg_load *load, const char *url) {
-    return run_stage(load, url, LAST);
+int gs_pg_dump_restore_additions(struct gs_pg_dump_restore *restore, const char *url) {
+    return run_stage(restore, url, LAST);
 }
 
-void gs_pg_load_close(struct gs_pg_load *load) {
-    free(load->entries);
-    gs_buffer_close(&load->warnings);
+void gs_pg_dump_restore_close(struct gs_pg_dump_restore *restore) {
+    free(restore->entries);
+    gs_buffer_close(&restore->warnings);
 }
 
-int gs_pg_load_predict(const char *path, struct gs_buffer *warnings, struct gs_problem *problem) {
-    struct gs_pg_load load = {};
-    const int error = open_dump(&load, path, 0, true);
-    gs_buffer_append(warnings, load.warnings.bytes, load.warnings.length);
-    gs_pg_load_close(&load);
-    return error == 0 ? 0 : gs_problem_set(problem, error, nullptr, "%s", load.problem.detail);
+int gs_pg_dump_restore_predict(const char *path, struct gs_buffer *warnings, struct gs_problem *problem) {
+    struct gs_pg_dump_restore restore = {};
+    const int error = open_dump(&restore, path, 0, true);
+    gs_buffer_append(warnings, restore.warnings.bytes, restore.warnings.length);
+    gs_pg_dump_restore_close(&restore);
+    return error == 0 ? 0 : gs_problem_set(problem, error, nullptr, "%s", restore.problem.detail);
 }
