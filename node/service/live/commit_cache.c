@@ -39,7 +39,8 @@ static void trim_aggregate(struct gs_commit_cache *cache, struct aggregate *aggr
     const size_t size = aggregate->count * sizeof *aggregate->entries;
     memmove(aggregate->entries, aggregate->entries + old, size);
     if (aggregate->count < aggregate->capacity / 4) {
-        aggregate->entries = realloc(aggregate->entries, size);
+        struct gs_history_entry *smaller = realloc(aggregate->entries, size);
+        aggregate->entries = smaller;
         aggregate->capacity = aggregate->count;
     }
 }
