@@ -76,7 +76,7 @@ struct gs_postgres {
     bool is_migration_blocked; /* by a lock, at the last attempt */
     bool is_taken;             /* another process held the writer's lock at the last attempt */
     enum gs_pg_purpose purpose;
-    const char *dump; /* borrowed while the store is being opened; the dump to restore, or NULL */
+    const char *dump;                       /* borrowed while the store is being opened; the dump to restore, or NULL */
     struct gs_pg_dump_restore dump_restore; /* of `dump` */
     bool expires_when_idle;                 /* see gs_pg_lease_watch */
 };
