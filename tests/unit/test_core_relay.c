@@ -2,6 +2,7 @@
  * the requests that travel in them. */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/home/home.h"
 #include "node/core/peers/forms.h"
 #include "node/core/peers/paths.h"
 #include "node/core/peers/relay.h"
@@ -212,6 +213,21 @@ static void test_a_search_is_no_sign_of_life(void **state) {
     assert_false(gs_relay_reaches(fixture->core, &fixture->authors[FAR].keys.public_key));
 }
 
+static void test_homes_do_not_begin_while_the_status_shows_no_path(void **state) {
+    struct core_fixture *fixture = *state;
+    const gs_public_key *far = &fixture->authors[FAR].keys.public_key;
+    enum gs_peer_life life;
+    enum gs_peer_reach reach;
+    const char *why = NULL;
+    assert_int_equal(try_confirming(fixture, carry(fixture, nth(2), greet(fixture, nth(1))), 9, FAR), 9);
+    gs_core_peer_life(fixture->core, far, &life, &reach);
+    assert_true(gs_relay_reaches(fixture->core, far));
+    assert_int_equal(reach, GS_REACH_NONE);
+    const char *absent = gs_homes_find_absent(fixture->core, &why);
+    assert_non_null(absent);
+    assert_string_equal(absent, gs_trust_find_key(fixture->core->config.trust, far)->region);
+}
+
 /* A packet of RELAY for OTHER, through the core. */
 static struct gs_packet passing(const struct core_fixture *fixture) {
     return (struct gs_packet){.path = {1, {fixture->config.keys.public_key}},
@@ -273,6 +289,8 @@ int main(void) {
         cmocka_unit_test_setup_teardown(test_a_packet_from_before_a_restart_has_no_effect, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_withheld_packet_expires, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_search_is_no_sign_of_life, open_fixture, core_teardown),
+        cmocka_unit_test_setup_teardown(test_homes_do_not_begin_while_the_status_shows_no_path, open_fixture,
+                                        core_teardown),
         cmocka_unit_test_setup_teardown(test_a_packet_only_advances_along_its_path, open_fixture, core_teardown),
         cmocka_unit_test_setup_teardown(test_a_link_delivers_a_limited_rate, open_fixture, core_teardown),
     };

@@ -14,7 +14,7 @@ const char *gs_homes_find_absent(const struct gs_core *core, const char **ret_wh
         if (!gs_homes_await(core, trusted)) {
             continue;
         }
-        const bool is_reached = gs_relay_reaches(core, key);
+        const bool is_reached = gs_relay_surely_reaches(core, key);
         const char *why = gs_suspension_holds(core, key)                      ? "is suspended"
                           : !is_reached && !gs_joining_has_written(core, key) ? "has never joined the cluster"
                           : !is_reached                                       ? "is unreachable"

@@ -62,6 +62,13 @@ bool gs_relay_reaches(const struct gs_core *core, const gs_public_key *key) {
     return gs_detector_hears(core, gs_relay_peer(core, key));
 }
 
+bool gs_relay_surely_reaches(const struct gs_core *core, const gs_public_key *key) {
+    enum gs_peer_life life;
+    enum gs_peer_reach reach;
+    gs_core_peer_life(core, key, &life, &reach);
+    return reach != GS_REACH_NONE && gs_relay_reaches(core, key);
+}
+
 uint64_t gs_relay_search_end(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_contact *contact = find_contact(core, key);
     return contact != NULL ? contact->search_end_mono_ms : 0;

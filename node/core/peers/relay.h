@@ -21,6 +21,9 @@
 struct gs_peer_state *gs_relay_peer(const struct gs_core *core, const gs_public_key *key);
 /* True if the member's messages arrive, over any path. */
 bool gs_relay_reaches(const struct gs_core *core, const gs_public_key *key);
+/* The same, but also false while the status shows no path to the member. A relayed message counts for some time after
+ * its sender has died, so use this before a change that every region must take part in. */
+bool gs_relay_surely_reaches(const struct gs_core *core, const gs_public_key *key);
 /* True unless the link or path is silent, or its response to a ping is overdue. `peer` may be NULL. */
 bool gs_relay_works(const struct gs_core *core, const struct gs_peer_state *peer);
 /* Returns the monotonic time until which a request should wait for a path to a member whose link has just failed. It is

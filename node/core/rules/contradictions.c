@@ -106,10 +106,7 @@ static int count_awaited(const struct gs_core *core, struct gs_command *command)
         if (!gs_stable_counts(core, trusted) || gs_suspension_excludes(core, &trusted->key)) {
             continue;
         }
-        enum gs_peer_life life;
-        enum gs_peer_reach reach; /* a path that has not yet carried a response does not count, as in the status */
-        gs_core_peer_life(core, &trusted->key, &life, &reach);
-        const bool is_reached = reach != GS_REACH_NONE && gs_relay_reaches(core, &trusted->key);
+        const bool is_reached = gs_relay_surely_reaches(core, &trusted->key);
         command->result.contradictions.stored_in += is_reached;
         if (!is_reached && gs_acting_counts(core, trusted) && !command->request.contradictions.force) {
             return gs_problem_set(&command->problem, GS_ENOTLINKED, NULL,
