@@ -28,12 +28,6 @@ void gs_batch_dep_write(const struct gs_head *dep, struct gs_buffer *out) {
     gs_buffer_append(out, dep->hash.bytes, sizeof dep->hash.bytes);
 }
 
-static void read_dep(const uint8_t *at, struct gs_head *ret_dep) {
-    memcpy(ret_dep->origin.bytes, at, GS_ORIGIN_SIZE);
-    ret_dep->seq = gs_get_be(at + GS_ORIGIN_SIZE, 8);
-    memcpy(ret_dep->hash.bytes, at + GS_ORIGIN_SIZE + 8, GS_HASH_SIZE);
-}
-
 static void read_fields(const uint8_t *at, struct gs_batch_head *head) {
     memcpy(head->cluster.bytes, at + 1, GS_CLUSTER_SIZE);
     memcpy(head->origin.bytes, at + ORIGIN_AT, GS_ORIGIN_SIZE);
@@ -132,7 +126,10 @@ int gs_batch_verify_hash(const gs_public_key *key, const gs_hash *hash, const ui
 }
 
 void gs_batch_dep(const struct gs_batch_head *head, uint32_t index, struct gs_head *ret_dep) {
-    read_dep(head->deps.bytes + (size_t)index * GS_BATCH_DEP_SIZE, ret_dep);
+    const uint8_t *at = head->deps.bytes + (size_t)index * GS_BATCH_DEP_SIZE;
+    memcpy(ret_dep->origin.bytes, at, GS_ORIGIN_SIZE);
+    ret_dep->seq = gs_get_be(at + GS_ORIGIN_SIZE, 8);
+    memcpy(ret_dep->hash.bytes, at + GS_ORIGIN_SIZE + 8, GS_HASH_SIZE);
 }
 
 int gs_batch_check_chain(const struct gs_batch_head *head, uint64_t seq, const gs_hash *hash) {

@@ -78,10 +78,6 @@ static bool has_room(const struct gs_batch_writer *writer) {
            writer->detached_count <= GS_RECORD_PARTS_MAX;
 }
 
-static void roll_back(struct gs_buffer *buffer, size_t length) {
-    buffer->length = length;
-}
-
 int gs_batch_writer_add(struct gs_batch_writer *writer, const struct gs_event *event) {
     int error = check_input(writer, event);
     if (error != 0) {
@@ -106,8 +102,8 @@ int gs_batch_writer_add(struct gs_batch_writer *writer, const struct gs_event *e
         error = GS_EBUSY;
     }
     if (error != 0) {
-        roll_back(&writer->events, events_length);
-        roll_back(&writer->detached, detached_length);
+        writer->events.length = events_length;
+        writer->detached.length = detached_length;
         writer->detached_count = detached_count;
         writer->reserved = reserved;
         writer->origins.count = origin_count;

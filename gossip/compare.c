@@ -8,14 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static uint32_t bits_of(uint32_t set) {
-    uint32_t count = 0;
-    for (; set != 0; set &= set - 1) {
-        count++;
-    }
-    return count;
-}
-
 /* Both sets, then the hashes of the children that there are. */
 static void read_children(struct gs_reader *reader, struct gs_compare_children *ret_children) {
     struct gs_slice bytes = gs_read_bin(reader, 4 + GS_COMPARE_FANOUT * GS_COMPARE_HASH_SIZE);
@@ -27,7 +19,7 @@ static void read_children(struct gs_reader *reader, struct gs_compare_children *
     ret_children->leaf = (uint16_t)(bytes.bytes[2] << 8 | bytes.bytes[3]);
     uint32_t set = (uint32_t)ret_children->inner | ret_children->leaf;
     if ((ret_children->inner & ret_children->leaf) != 0 ||
-        bytes.length != 4 + (size_t)bits_of(set) * GS_COMPARE_HASH_SIZE) {
+        bytes.length != 4 + (size_t)__builtin_popcount(set) * GS_COMPARE_HASH_SIZE) {
         gs_reader_fail(reader, GS_EFORMAT);
         return;
     }

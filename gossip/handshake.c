@@ -25,8 +25,7 @@ enum {
     PROOF_SIZE = GS_PUBLIC_KEY_SIZE + GS_SIGNATURE_SIZE + MAC_SIZE, /* id | signature | mac */
     SEALED_SIZE = PROOF_SIZE + crypto_aead_chacha20poly1305_IETF_ABYTES,
     M1_SIZE_MIN = GS_HANDSHAKE_MAGIC_SIZE + 1 + GS_CLUSTER_SIZE + KEY_SIZE, /* and a byte per version */
-    M1_SIZE_MAX = M1_SIZE_MIN + GS_HANDSHAKE_VERSIONS_MAX,
-    M2_CLEAR_SIZE = 1 + KEY_SIZE, /* version | ephemeral */
+    M2_CLEAR_SIZE = 1 + KEY_SIZE,                                           /* version | ephemeral */
     M2_SIZE = M2_CLEAR_SIZE + SEALED_SIZE,
     M3_SIZE = SEALED_SIZE,
     LABEL_SIZE = 1 + GS_FAMILY_LABEL_SIZE /* configured | text; precedes the proof between relatives */

@@ -1,5 +1,6 @@
 #include "gossip/message.h"
 
+#include "gossip/body.h"
 #include "gossip/compress.h"
 
 #include "gossip/message_impl.h"
@@ -8,40 +9,10 @@
 
 enum {
     ELEMENTS_MAX = 255,              /* of kinds to come; each that is known has its own number of them */
-    TRIPLE_BYTES_MIN = 18 + 1 + 34,  /* origin, seq, hash */
     SPARED_BYTES_MIN = 18 + 1,       /* origin, forked */
     HOLDING_BYTES_MIN = 14 + 1 + 34, /* incarnation, seq, hash */
     RECORD_BYTES_MIN = 3 + GS_BATCH_HEAD_SIZE + GS_SIGNATURE_SIZE + 1 /* array, bin, no detached data */
 };
-
-static void read_head(struct gs_reader *reader, struct gs_head *ret_head) {
-    gs_read_bin_exact(reader, ret_head->origin.bytes, GS_ORIGIN_SIZE);
-    ret_head->seq = gs_read_uint(reader);
-    gs_read_bin_exact(reader, ret_head->hash.bytes, GS_HASH_SIZE);
-    if (ret_head->seq < 1 || ret_head->seq > GS_SEQ_MAX) {
-        gs_reader_fail(reader, GS_EFORMAT);
-    }
-}
-
-static int read_vector(struct gs_reader *reader, struct gs_message *message) {
-    uint32_t flat = gs_read_array(reader, 3 * GS_VECTOR_MAX);
-    uint32_t count = flat / 3;
-    if (flat % 3 != 0 || !gs_reader_may_hold(reader, count, TRIPLE_BYTES_MIN)) {
-        return gs_reader_fail(reader, GS_EFORMAT);
-    }
-    if (reader->error != 0 || count == 0) {
-        return reader->error;
-    }
-    struct gs_head *heads = calloc(count, sizeof *heads);
-    message->vector = (struct gs_vector){.heads = heads, .count = count, .capacity = count};
-    for (uint32_t i = 0; i < count && reader->error == 0; i++) {
-        read_head(reader, &heads[i]);
-        if (i > 0 && gs_origin_compare(&heads[i - 1].origin, &heads[i].origin) >= 0) {
-            gs_reader_fail(reader, GS_EFORMAT);
-        }
-    }
-    return reader->error;
-}
 
 /* [origin, forked, …]: at least one, sorted. */
 static int read_spared(struct gs_reader *reader, struct gs_message *message) {
@@ -155,11 +126,11 @@ static int read_body(struct gs_reader *reader, uint32_t length, struct gs_messag
             return gs_reader_fail(reader, GS_EFORMAT);
         }
         message->want = (enum gs_vector_want)gs_read_u32(reader, GS_VECTOR_URGENT);
-        error = read_vector(reader, message);
+        error = gs_body_read_vector(reader, &message->vector);
         return error == 0 && length == 4 ? read_spared(reader, message) : error;
     case GS_MESSAGE_DISMISSAL:
         message->is_final = gs_read_u32(reader, 1) == 1;
-        return length == 3 ? read_vector(reader, message) : gs_reader_fail(reader, GS_EFORMAT);
+        return length == 3 ? gs_body_read_vector(reader, &message->vector) : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_BATCHES:
         return length == 3 ? read_batches(reader, message) : gs_reader_fail(reader, GS_EFORMAT);
     case GS_MESSAGE_FORK:
@@ -304,21 +275,11 @@ void gs_message_close(struct gs_message *message) {
     *message = (struct gs_message){0};
 }
 
-static void write_heads(const struct gs_vector *vector, struct gs_buffer *out) {
-    gs_write_array(out, 3 * vector->count);
-    for (uint32_t i = 0; i < vector->count; i++) {
-        const struct gs_head *head = &vector->heads[i];
-        gs_write_bin(out, head->origin.bytes, GS_ORIGIN_SIZE);
-        gs_write_uint(out, head->seq);
-        gs_write_bin(out, head->hash.bytes, GS_HASH_SIZE);
-    }
-}
-
 void gs_message_write_dismissal(bool is_final, const struct gs_vector *finals, struct gs_buffer *out) {
     gs_write_array(out, 3);
     gs_write_uint(out, GS_MESSAGE_DISMISSAL);
     gs_write_uint(out, is_final ? 1 : 0);
-    write_heads(finals, out);
+    gs_body_write_vector(finals, out);
 }
 
 void gs_message_write_vector_sparing(const struct gs_vector *vector, enum gs_vector_want want,
@@ -326,7 +287,7 @@ void gs_message_write_vector_sparing(const struct gs_vector *vector, enum gs_vec
     gs_write_array(out, spared_count > 0 ? 4 : 3);
     gs_write_uint(out, GS_MESSAGE_VECTOR);
     gs_write_uint(out, (uint64_t)want);
-    write_heads(vector, out);
+    gs_body_write_vector(vector, out);
     if (spared_count > 0) {
         gs_write_array(out, 2 * spared_count);
     }

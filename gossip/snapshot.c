@@ -47,10 +47,6 @@ static int read_root(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     return error != 0 ? error : reader->error;
 }
 
-static int read_prefixes(struct gs_reader *reader, struct gs_snapshot *snapshot) {
-    return gs_body_read_prefixes(reader, GS_SNAPSHOT_OPEN_MAX, &snapshot->prefixes, &snapshot->count);
-}
-
 /* WANT and CHUNK have one. */
 static int read_one_prefix(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     snapshot->prefixes = calloc(1, sizeof *snapshot->prefixes);
@@ -167,7 +163,7 @@ static int read_body(struct gs_reader *reader, struct gs_snapshot *snapshot) {
     case GS_SNAPSHOT_ROOT:
         return read_root(reader, snapshot);
     case GS_SNAPSHOT_OPEN:
-        return read_prefixes(reader, snapshot);
+        return gs_body_read_prefixes(reader, GS_SNAPSHOT_OPEN_MAX, &snapshot->prefixes, &snapshot->count);
     case GS_SNAPSHOT_NODES:
         return read_nodes(reader, snapshot);
     case GS_SNAPSHOT_WANT:

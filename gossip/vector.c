@@ -40,26 +40,18 @@ uint64_t gs_vector_seq(const struct gs_vector *vector, const gs_origin *origin) 
     return head != NULL ? head->seq : 0;
 }
 
-static int make_room(struct gs_vector *vector) {
-    if (vector->count >= GS_VECTOR_MAX) {
-        return GS_ETOOBIG;
-    }
-    gs_array_grow(NULL, &vector->heads, vector->count, &vector->capacity, 8, sizeof(*vector->heads));
-    return 0;
-}
-
 int gs_vector_set(struct gs_vector *vector, const struct gs_head *head) {
     uint32_t place = lower_bound(vector, &head->origin);
     if (holds_at(vector, place, &head->origin)) {
         vector->heads[place] = *head;
         return 0;
     }
+    if (vector->count >= GS_VECTOR_MAX) {
+        return GS_ETOOBIG;
+    }
     /* `head` may point into the array that is about to move. */
     struct gs_head copy = *head;
-    int error = make_room(vector);
-    if (error != 0) {
-        return error;
-    }
+    gs_array_grow(NULL, &vector->heads, vector->count, &vector->capacity, 8, sizeof(*vector->heads));
     memmove(&vector->heads[place + 1], &vector->heads[place], (vector->count - place) * sizeof *vector->heads);
     vector->heads[place] = copy;
     vector->count++;
