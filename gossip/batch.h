@@ -203,6 +203,8 @@ struct gs_record {
 
 /* Splits an encoded record, without looking inside. GS_EFORMAT, GS_ETOOBIG. */
 int gs_record_parse(struct gs_slice bytes, struct gs_record *ret_record);
+/* Calls gs_record_parse, and then gs_batch_parse_head for the record's batch. `ret_record` may be NULL. */
+int gs_record_parse_head(struct gs_slice bytes, struct gs_record *ret_record, struct gs_batch_head *ret_head);
 /* Reads one record from a reader (a message holds several). */
 int gs_record_read(struct gs_reader *reader, struct gs_record *ret_record);
 /* Attaches detached data to decoded events, checking each against its hash. Data whose hash the origin signed and which

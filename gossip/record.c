@@ -77,6 +77,16 @@ int gs_record_parse(struct gs_slice bytes, struct gs_record *ret_record) {
     return 0;
 }
 
+int gs_record_parse_head(struct gs_slice bytes, struct gs_record *ret_record, struct gs_batch_head *ret_head) {
+    struct gs_record record;
+    int error = gs_record_parse(bytes, &record);
+    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head);
+    if (error == 0 && ret_record != NULL) {
+        *ret_record = record;
+    }
+    return error;
+}
+
 static int attach_detached(struct gs_event *event, struct gs_slice detached) {
     if (detached.length > GS_DETACHED_BYTES_MAX) {
         return GS_ETOOBIG;

@@ -143,8 +143,7 @@ static int recover_record(struct gs_core *core, struct gs_slice bytes) {
     struct gs_record record;
     struct gs_batch_head head;
     struct gs_origin_state *origin = NULL;
-    if (gs_record_parse(bytes, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
+    if (gs_record_parse_head(bytes, &record, &head) != 0 ||
         memcmp(head.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {
         return GS_ECORRUPT;
     }

@@ -47,10 +47,8 @@ static void add_to_series(struct gs_cut_series *series, const gs_hash *batch) {
 }
 
 int gs_cut_next(struct gs_cut_walk *walk, struct gs_slice bytes, enum gs_cut_fate *ret_fate) {
-    struct gs_record record;
     struct gs_batch_head head;
-    if (gs_record_parse(bytes, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+    if (gs_record_parse_head(bytes, NULL, &head) != 0) {
         return GS_ECORRUPT;
     }
     *ret_fate = GS_CUT_KEEPS;

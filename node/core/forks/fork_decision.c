@@ -212,8 +212,7 @@ int gs_cut_decision(struct gs_slice bytes, char ret_name[81], struct gs_buffer *
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     *ret_found = false;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    int error = gs_record_parse_head(bytes, &record, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
     for (uint32_t i = 0; error == 0 && !*ret_found && i < head.count; i++) {
         for (uint32_t j = 0; !*ret_found && j < events[i].change_count; j++) {
@@ -255,8 +254,7 @@ static int take_record(struct gs_core *core, struct gs_slice bytes) {
     struct gs_batch_head head;
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    int error = gs_record_parse_head(bytes, &record, &head);
     if (error == 0 && memcmp(head.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {
         error = GS_ECLUSTER;
     }
@@ -365,12 +363,6 @@ void gs_decisions_tell(struct gs_core *core, struct gs_peer_state *peer, struct 
     }
 }
 
-static int parse(struct gs_slice bytes, struct gs_batch_head *ret_head) {
-    struct gs_record record;
-    int error = gs_record_parse(bytes, &record);
-    return error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head);
-}
-
 /* A batch of ours is known to end at `seq` with this hash. */
 static bool ends_at(const struct gs_origin_state *origin, uint64_t seq, const gs_hash *hash) {
     uint64_t kept = origin->end_count < ENDS_KEPT ? origin->end_count : ENDS_KEPT;
@@ -476,7 +468,7 @@ void gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, s
     struct gs_decision *decision = gs_decision_find(core, of);
     struct gs_batch_head head;
     if (decision == NULL || decision->state != GS_DECISION_OPEN || decision->seq + 1 != seq || bytes.length == 0 ||
-        parse(bytes, &head) != 0 || !gs_origin_equal(&head.origin, of)) {
+        gs_record_parse_head(bytes, NULL, &head) != 0 || !gs_origin_equal(&head.origin, of)) {
         return; /* asked again with the next tick */
     }
     if (head.first_seq != seq || memcmp(&head.prev_hash, point_hash(decision), sizeof head.prev_hash) != 0) {

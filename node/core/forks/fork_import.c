@@ -57,8 +57,7 @@ static struct gs_slice slice_of(const struct gs_buffer *buffer) {
 int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch_head *ret_head,
                      struct gs_event **ret_events) {
     struct gs_record record;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head);
+    int error = gs_record_parse_head(bytes, &record, ret_head);
     error = error != 0 ? error : gs_batch_decode(ret_head, arena, ret_events);
     return error != 0 ? error : gs_record_attach(&record, *ret_events, ret_head->count);
 }

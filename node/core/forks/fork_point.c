@@ -19,11 +19,6 @@
 
 enum { ANSWER_TIMEOUT_MS = 3000 };
 
-static int parse(struct gs_slice bytes, struct gs_record *ret_record, struct gs_batch_head *ret_head) {
-    int error = gs_record_parse(bytes, ret_record);
-    return error != 0 ? error : gs_batch_parse_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
-}
-
 static bool holds(const struct gs_batch_head *head, const gs_origin *origin, uint64_t seq) {
     return gs_origin_equal(&head->origin, origin) && head->first_seq <= seq && seq <= gs_batch_last_seq(head);
 }
@@ -110,8 +105,8 @@ static void compare(struct gs_core *core, struct gs_slice bytes, struct gs_updat
     struct gs_fork_search *search = &core->forks->search;
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
-    if (parse(bytes, &ours, &a) != 0 || !holds(&a, &search->origin, search->asked) ||
-        parse(gs_slice_make(search->theirs.bytes, search->theirs.length), &theirs, &b) != 0) {
+    if (gs_record_parse_head(bytes, &ours, &a) != 0 || !holds(&a, &search->origin, search->asked) ||
+        gs_record_parse_head(gs_slice_make(search->theirs.bytes, search->theirs.length), &theirs, &b) != 0) {
         end_search(core);
         return;
     }
@@ -147,7 +142,8 @@ static void answer_peer(struct gs_core *core, const struct gs_fork_read *read, s
     if (gs_peer_find(core, read->peer) == NULL) {
         return;
     }
-    if (bytes.length > 0 && parse(bytes, &record, &head) == 0 && holds(&head, &read->origin, read->seq)) {
+    if (bytes.length > 0 && gs_record_parse_head(bytes, &record, &head) == 0 &&
+        holds(&head, &read->origin, read->seq)) {
         gs_forks_write_bare(&record, &bare);
     }
     gs_message_write_fork_say(&read->origin, read->seq, gs_slice_make(bare.bytes, bare.length), &message);
@@ -173,9 +169,8 @@ static uint64_t telling_seq(const struct gs_core *core, const struct gs_origin_s
 static void note_branch(struct gs_core *core, const struct gs_fork_read *read, struct gs_slice bytes) {
     struct gs_origin_state *origin = gs_registry_find(core, &read->origin);
     struct gs_message message;
-    struct gs_record record;
     struct gs_batch_head head, heads[2];
-    if (origin == NULL || bytes.length == 0 || parse(bytes, &record, &head) != 0 ||
+    if (origin == NULL || bytes.length == 0 || gs_record_parse_head(bytes, NULL, &head) != 0 ||
         !holds(&head, &read->origin, telling_seq(core, origin)) || !gs_forks_read_proof(origin, &message, heads)) {
         return;
     }
@@ -262,7 +257,8 @@ int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const s
         ask_next(core, update);
         return 0;
     }
-    if (parse(message->records[0], &record, &head) != 0 || !holds(&head, &search->origin, search->asked)) {
+    if (gs_record_parse_head(message->records[0], &record, &head) != 0 ||
+        !holds(&head, &search->origin, search->asked)) {
         end_search(core);
         core->stats.batches_refused++;
         gs_update_drop(update, peer->id);

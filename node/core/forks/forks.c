@@ -25,11 +25,6 @@ static void make_note_name(const gs_origin *origin, char ret_name[GS_NOTE_NAME_M
     sodium_bin2hex(ret_name + sizeof note_prefix - 1, 2 * GS_ORIGIN_SIZE + 1, origin->bytes, GS_ORIGIN_SIZE);
 }
 
-static int parse(struct gs_slice bytes, struct gs_record *ret_record, struct gs_batch_head *ret_head) {
-    int error = gs_record_parse(bytes, ret_record);
-    return error != 0 ? error : gs_batch_parse_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
-}
-
 /* The record without what travels beside the batch: it proves nothing. */
 void gs_forks_write_bare(const struct gs_record *record, struct gs_buffer *out) {
     gs_write_array(out, 2);
@@ -39,14 +34,13 @@ void gs_forks_write_bare(const struct gs_record *record, struct gs_buffer *out) 
 
 bool gs_forks_read_proof(const struct gs_origin_state *origin, struct gs_message *message,
                          struct gs_batch_head heads[2]) {
-    struct gs_record record;
     *message = (struct gs_message){0};
     if (origin == NULL || origin->proof.length == 0 ||
         gs_message_decode(origin->proof.bytes, origin->proof.length, message) != 0) {
         return false;
     }
     for (int i = 0; i < 2; i++) {
-        if (parse(message->records[i], &record, &heads[i]) != 0) {
+        if (gs_record_parse_head(message->records[i], NULL, &heads[i]) != 0) {
             gs_message_close(message);
             return false;
         }
@@ -89,9 +83,8 @@ int gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const s
 
 /* The seq before the batch of ours that the evidence contradicts. */
 static int seq_before(const struct gs_core *core, const struct gs_origin_state *origin, uint64_t *ret_seq) {
-    struct gs_record record;
     struct gs_batch_head head;
-    if (parse(gs_slice_make(origin->evidence.bytes, origin->evidence.length), &record, &head) != 0) {
+    if (gs_record_parse_head(gs_slice_make(origin->evidence.bytes, origin->evidence.length), NULL, &head) != 0) {
         return GS_EFORMAT;
     }
     uint64_t stored = gs_vector_seq(&core->log.stored, &origin->origin);
@@ -190,7 +183,7 @@ int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, s
     origin->evidence = (struct gs_buffer){0};
     int error = event->log_read.count == 0 || gs_record_read(&reader, &ours) != 0 ||
                         gs_batch_parse_head(ours.batch.bytes, ours.batch.length, &a) != 0 ||
-                        parse(gs_slice_make(evidence.bytes, evidence.length), &theirs, &b) != 0
+                        gs_record_parse_head(gs_slice_make(evidence.bytes, evidence.length), &theirs, &b) != 0
                     ? GS_EFORMAT
                     : gs_fork_check(&a, &b, &origin->key);
     if (error == 0) {
@@ -210,7 +203,7 @@ static int take_proof(struct gs_core *core, struct gs_slice first, struct gs_sli
     struct gs_record records[2];
     struct gs_batch_head a, b;
     struct gs_origin_state *origin = NULL;
-    if (parse(first, &records[0], &a) != 0 || parse(second, &records[1], &b) != 0) {
+    if (gs_record_parse_head(first, &records[0], &a) != 0 || gs_record_parse_head(second, &records[1], &b) != 0) {
         return GS_EFORMAT;
     }
     if (memcmp(a.cluster.bytes, core->config.cluster.bytes, GS_CLUSTER_SIZE) != 0) {

@@ -52,12 +52,8 @@ int gs_group_add_signed(struct gs_core *core, const struct gs_batch_head *head, 
 }
 
 static int take_own(struct gs_core *core, struct gs_group *group, struct gs_slice bytes) {
-    struct gs_record record;
     struct gs_batch_head head;
-    int error = gs_record_parse(bytes, &record);
-    if (error == 0) {
-        error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
-    }
+    int error = gs_record_parse_head(bytes, NULL, &head);
     if (error == 0) {
         gs_witness_note(core, core->origins.self, &head);
     }

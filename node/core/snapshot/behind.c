@@ -67,11 +67,8 @@ void gs_behind_step(struct gs_core *core, struct gs_behind *behind, gs_peer peer
 /* One batch: does it go on where the last one ended, and, if it is the last, end as the snapshot says? */
 static bool follows(const struct gs_core *core, struct gs_behind *behind, struct gs_slice bytes) {
     const struct gs_head *head = &behind->heads.heads[behind->at];
-    struct gs_record record;
     struct gs_batch_head batch;
-    if (gs_record_parse(bytes, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &batch) != 0 ||
-        !gs_origin_equal(&batch.origin, &head->origin) ||
+    if (gs_record_parse_head(bytes, NULL, &batch) != 0 || !gs_origin_equal(&batch.origin, &head->origin) ||
         memcmp(&batch.cluster, &core->config.cluster, sizeof batch.cluster) != 0 ||
         gs_batch_check_chain(&batch, behind->reached.seq, &behind->reached.hash) != 0 ||
         gs_batch_last_seq(&batch) > head->seq) {

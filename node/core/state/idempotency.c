@@ -367,12 +367,10 @@ void gs_idempotency_write(const struct gs_idempotency_entry *entry, struct gs_bu
 
 int gs_idempotency_revoke(struct gs_slice bytes, uint64_t now_ms, struct gs_buffer *out) {
     struct gs_arena arena = {0};
-    struct gs_record record;
     struct gs_batch_head head = {0};
     struct gs_event *events = NULL;
     struct gs_idempotency_entry *entry = gs_arena_alloc(&arena, sizeof *entry + sizeof *entry->versions);
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    int error = gs_record_parse_head(bytes, NULL, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         const gs_hlc now = gs_hlc_from_ms(now_ms);

@@ -103,8 +103,7 @@ static void write_event(struct decoded *decoded, const struct gs_import_rejectio
         *decoded = (struct decoded){.bytes = rejection->batch.bytes};
         struct gs_record record;
         struct gs_event *events = NULL;
-        if (gs_record_parse(rejection->batch, &record) == 0 &&
-            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0 &&
+        if (gs_record_parse_head(rejection->batch, &record, &head) == 0 &&
             gs_batch_decode(&head, &decoded->arena, &events) == 0 &&
             gs_record_attach(&record, events, head.count) == 0) {
             decoded->events = events;
