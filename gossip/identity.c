@@ -71,6 +71,11 @@ bool gs_region_name_valid(const char *name, size_t length) {
     return true;
 }
 
+bool gs_hex_parse(struct gs_slice text, uint8_t *bytes, size_t size) {
+    return text.length == 2 * size &&
+           sodium_hex2bin(bytes, size, (const char *)text.bytes, text.length, NULL, NULL, NULL) == 0;
+}
+
 /* The bytes that are signed. Ed25519's prehashed variant is not used: the hash is the message, and the context in front
  * of it says what it is the hash of. */
 static size_t signed_message(const char *context, const gs_hash *hash, uint8_t ret_message[MESSAGE_MAX]) {

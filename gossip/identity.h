@@ -7,6 +7,7 @@
 
 #include <globalstate/dot.h>
 #include <globalstate/error.h>
+#include <globalstate/memory.h>
 
 #include <stddef.h>
 
@@ -55,6 +56,9 @@ gs_origin gs_origin_derive(const gs_public_key *key, const gs_incarnation *incar
 
 /* True for 1..GS_REGION_NAME_MAX bytes of [A-Za-z0-9_.-]. */
 bool gs_region_name_valid(const char *name, size_t length);
+
+/* Decodes an id in hexadecimal. Returns false, with `bytes` undefined, unless `text` has exactly 2 * `size` digits. */
+bool gs_hex_parse(struct gs_slice text, uint8_t *bytes, size_t size);
 
 /* Signs `context` NUL `hash`; verifies the same. `context` (at most 63 bytes count) names the kind of thing that is
  * signed and ends up in the signed bytes, so that a signature for one kind never passes for another. gs_verify: 0 or

@@ -51,11 +51,9 @@ static int split_line(const char *at, const char *end, struct word *ret_words, i
 /* ORIGIN:SEQ */
 static int parse_cut(const struct word *word, struct gs_trust_cut *ret_cut) {
     struct gs_trust_cut cut = {0};
-    size_t size = 0;
     size_t digits = word->length > ORIGIN_TEXT_SIZE + 1 ? word->length - ORIGIN_TEXT_SIZE - 1 : 0;
     if (digits < 1 || digits > 19 || word->at[ORIGIN_TEXT_SIZE] != ':' ||
-        sodium_hex2bin(cut.origin.bytes, GS_ORIGIN_SIZE, word->at, ORIGIN_TEXT_SIZE, NULL, &size, NULL) != 0 ||
-        size != GS_ORIGIN_SIZE) {
+        !gs_hex_parse(gs_slice_make(word->at, ORIGIN_TEXT_SIZE), cut.origin.bytes, GS_ORIGIN_SIZE)) {
         return GS_EINVAL;
     }
     for (size_t i = 0; i < digits; i++) {

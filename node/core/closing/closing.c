@@ -1,4 +1,5 @@
 #include "node/core/closing/closing.h"
+#include "node/base/items.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/lease.h"
 #include "node/core/closing/private.h"
@@ -12,32 +13,16 @@
 
 #include <globalstate/json.h>
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { TELL_RETIRED_MS = 10000 }; /* a region that comes back after it was retired has so long to hear of it */
 
-static const char origin_type[] = GS_ORIGIN_TYPE;
-static const char member_type[] = GS_MEMBER_TYPE;
-
-static bool is_text(struct gs_slice slice, const char *text) {
-    return gs_slice_compare(slice, gs_slice_make(text, strlen(text))) == 0;
-}
-
-/* Bytes that an aggregate's id spells in hexadecimal, all of them. */
-static bool read_hex(struct gs_slice text, uint8_t *ret_bytes, size_t size) {
-    size_t length = 0;
-    return text.length == 2 * size &&
-           sodium_hex2bin(ret_bytes, size, (const char *)text.bytes, text.length, NULL, &length, NULL) == 0 &&
-           length == size;
-}
-
 /* The change that sets `name` of the aggregate itself, or NULL. */
 static const struct gs_change *find_set(const struct gs_delta *delta, const char *name) {
     for (uint32_t i = 0; i < delta->count; i++) {
         const struct gs_change *change = &delta->changes[i];
-        if (change->kind == GS_OP_SET && change->path.depth == 1 && is_text(change->path.names[0], name)) {
+        if (change->kind == GS_OP_SET && change->path.depth == 1 && gs_slice_is(change->path.names[0], name)) {
             return change;
         }
     }
@@ -47,13 +32,11 @@ static const struct gs_change *find_set(const struct gs_delta *delta, const char
 static struct gs_closing_decision read_origin(const struct gs_event_change *change) {
     struct gs_closing_decision decision = {0};
     const struct gs_change *closed = find_set(&change->delta, "closed");
-    if (!read_hex(change->aggregate_id, decision.of.bytes, GS_ORIGIN_SIZE)) {
+    if (!gs_hex_parse(change->aggregate_id, decision.of.bytes, GS_ORIGIN_SIZE)) {
         return decision;
     }
     if (closed != NULL) {
-        struct gs_reader reader;
-        gs_reader_init(&reader, closed->value.bytes, closed->value.length);
-        int64_t final = gs_value_kind(closed->value) == GS_KIND_INT ? gs_read_int(&reader) : -1;
+        int64_t final = gs_item_integer(closed->value);
         decision.kind = GS_DECIDES_CLOSING;
         decision.is_confirmed = find_set(&change->delta, GS_CONFIRMED_FIELD) != NULL;
         decision.final = final > 0 ? (uint64_t) final : 0;
@@ -69,8 +52,8 @@ static struct gs_closing_decision read_suspension(struct gs_slice value) {
     gs_reader_init(&reader, value.bytes, value.length);
     gs_read_array_exact(&reader, 4);
     decision.step = gs_read_u32(&reader, GS_SUSPENSION_ENDS);
-    const bool has_key = read_hex(gs_read_str(&reader, SIZE_MAX), decision.key.bytes, sizeof decision.key.bytes);
-    const bool has_origin = read_hex(gs_read_str(&reader, SIZE_MAX), decision.of.bytes, GS_ORIGIN_SIZE);
+    const bool has_key = gs_hex_parse(gs_read_str(&reader, SIZE_MAX), decision.key.bytes, sizeof decision.key.bytes);
+    const bool has_origin = gs_hex_parse(gs_read_str(&reader, SIZE_MAX), decision.of.bytes, GS_ORIGIN_SIZE);
     decision.final = gs_read_uint(&reader);
     return has_key && has_origin && reader.error == 0 ? decision : (struct gs_closing_decision){0};
 }
@@ -86,23 +69,20 @@ static struct gs_closing_decision read_member(const struct gs_event_change *chan
     struct gs_closing_decision decision = {0};
     const struct gs_change *heir = find_set(&change->delta, "heir");
     if (heir == NULL || gs_value_kind(heir->value) != GS_KIND_STR ||
-        !read_hex(change->aggregate_id, decision.key.bytes, sizeof decision.key.bytes)) {
+        !gs_hex_parse(change->aggregate_id, decision.key.bytes, sizeof decision.key.bytes)) {
         return decision;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, heir->value.bytes, heir->value.length);
-    struct gs_slice text = gs_read_str(&reader, 2 * sizeof decision.heir.bytes);
-    if (reader.error == 0 && read_hex(text, decision.heir.bytes, sizeof decision.heir.bytes)) {
+    if (gs_hex_parse(gs_item_text(heir->value), decision.heir.bytes, sizeof decision.heir.bytes)) {
         decision.kind = GS_DECIDES_RETIREMENT;
     }
     return decision;
 }
 
 struct gs_closing_decision gs_closing_read_change(const struct gs_event_change *change) {
-    if (is_text(change->aggregate_type, origin_type)) {
+    if (gs_slice_is(change->aggregate_type, GS_ORIGIN_TYPE)) {
         return read_origin(change);
     }
-    return is_text(change->aggregate_type, member_type) ? read_member(change) : (struct gs_closing_decision){0};
+    return gs_slice_is(change->aggregate_type, GS_MEMBER_TYPE) ? read_member(change) : (struct gs_closing_decision){0};
 }
 
 const struct gs_closed *gs_closing_find(const struct gs_core *core, const gs_origin *origin) {

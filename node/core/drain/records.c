@@ -11,17 +11,8 @@
 
 #include <globalstate/json.h>
 
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
-
-static bool read_origin(struct gs_slice text, gs_origin *ret_origin) {
-    size_t length = 0;
-    return text.length == 2 * (size_t)GS_ORIGIN_SIZE &&
-           sodium_hex2bin(ret_origin->bytes, GS_ORIGIN_SIZE, (const char *)text.bytes, text.length, NULL, &length,
-                          NULL) == 0 &&
-           length == GS_ORIGIN_SIZE;
-}
 
 bool gs_drain_read(struct gs_slice value, struct gs_drain *ret_drain) {
     struct gs_reader reader;
@@ -34,7 +25,7 @@ bool gs_drain_read(struct gs_slice value, struct gs_drain *ret_drain) {
     struct gs_slice to = gs_read_str(&reader, 2 * (size_t)GS_ORIGIN_SIZE);
     ret_drain->run = gs_read_uint(&reader);
     ret_drain->since_ms = gs_read_uint(&reader);
-    return reader.error == 0 && read_origin(to, &ret_drain->to);
+    return reader.error == 0 && gs_hex_parse(to, ret_drain->to.bytes, GS_ORIGIN_SIZE);
 }
 
 static uint64_t read_number(struct gs_slice map, const char *name) {
@@ -66,8 +57,8 @@ static void store(struct gs_core *core, const struct gs_drain *drain) {
 void gs_drains_follow(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_drain drain = {0};
     struct gs_buffer value = {0};
-    if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) || !read_origin(gs_cell_id(cell), &drain.of) ||
-        !gs_aggregate_exists(cell->aggregate)) {
+    if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) ||
+        !gs_hex_parse(gs_cell_id(cell), drain.of.bytes, GS_ORIGIN_SIZE) || !gs_aggregate_exists(cell->aggregate)) {
         return;
     }
     gs_aggregate_write_value(cell->aggregate, &value);

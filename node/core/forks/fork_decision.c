@@ -23,12 +23,7 @@
 enum { TELL_AGAIN_MS = 5000, STUCK_MS = 5000, HASH_TEXT = 2 * GS_HASH_SIZE };
 
 static bool read_hash(struct gs_reader *reader, gs_hash *ret_hash) {
-    struct gs_slice text = gs_read_str(reader, HASH_TEXT);
-    size_t length = 0;
-    return reader->error == 0 && text.length == HASH_TEXT &&
-           sodium_hex2bin(ret_hash->bytes, GS_HASH_SIZE, (const char *)text.bytes, text.length, NULL, &length, NULL) ==
-               0 &&
-           length == GS_HASH_SIZE;
+    return gs_hex_parse(gs_read_str(reader, HASH_TEXT), ret_hash->bytes, GS_HASH_SIZE);
 }
 
 bool gs_fork_verdict_read(struct gs_slice value, struct gs_fork_verdict *ret_verdict) {
@@ -175,30 +170,16 @@ static void adopt(struct gs_core *core, const gs_origin *of, struct gs_decided *
     }
 }
 
-static bool read_id(struct gs_slice id, gs_origin *ret_origin) {
-    size_t length = 0;
-    return id.length == 2 * GS_ORIGIN_SIZE &&
-           sodium_hex2bin(ret_origin->bytes, GS_ORIGIN_SIZE, (const char *)id.bytes, id.length, NULL, &length, NULL) ==
-               0 &&
-           length == GS_ORIGIN_SIZE;
-}
-
-static bool is_on_fork(struct gs_slice type) {
-    static const char name[] = GS_FORK_TYPE;
-    return gs_slice_compare(type, gs_slice_make(name, sizeof name - 1)) == 0;
-}
-
 /* The verdict that a change sets, if it is one that does. */
 static bool find_verdict(const struct gs_event_change *change, gs_origin *ret_origin,
                          struct gs_fork_verdict *ret_verdict) {
-    static const char member[] = "decision";
-    if (!is_on_fork(change->aggregate_type) || !read_id(change->aggregate_id, ret_origin)) {
+    if (!gs_slice_is(change->aggregate_type, GS_FORK_TYPE) ||
+        !gs_hex_parse(change->aggregate_id, ret_origin->bytes, GS_ORIGIN_SIZE)) {
         return false;
     }
     for (uint32_t i = 0; i < change->delta.count; i++) {
         const struct gs_change *one = &change->delta.changes[i];
-        if (one->kind == GS_OP_SET && one->path.depth == 1 &&
-            gs_slice_compare(one->path.names[0], gs_slice_make(member, sizeof member - 1)) == 0 &&
+        if (one->kind == GS_OP_SET && one->path.depth == 1 && gs_slice_is(one->path.names[0], "decision") &&
             gs_fork_verdict_read(one->value, ret_verdict)) {
             return true;
         }
@@ -302,7 +283,7 @@ static void find_in_state(struct gs_core *core, const struct gs_cell *cell) {
     struct gs_decided decided = {0};
     struct gs_buffer value = {0};
     gs_origin origin;
-    if (!read_id(gs_cell_id(cell), &origin) || gs_decision_find(core, &origin) != NULL) {
+    if (!gs_hex_parse(gs_cell_id(cell), origin.bytes, GS_ORIGIN_SIZE) || gs_decision_find(core, &origin) != NULL) {
         return;
     }
     gs_aggregate_write_value(cell->aggregate, &value);
@@ -319,7 +300,7 @@ void gs_decisions_start(struct gs_core *core) {
     struct gs_order_place place;
     struct gs_table_entry *entry =
         gs_order_after(&core->cells.listed, gs_slice_make(before, sizeof before - 1), &place);
-    for (; entry != NULL && is_on_fork(gs_cell_type((struct gs_cell *)entry));
+    for (; entry != NULL && gs_slice_is(gs_cell_type((struct gs_cell *)entry), GS_FORK_TYPE);
          entry = gs_order_next(&core->cells.listed, &place)) {
         find_in_state(core, (struct gs_cell *)entry);
     }
