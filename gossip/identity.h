@@ -10,6 +10,7 @@
 #include <globalstate/memory.h>
 
 #include <stddef.h>
+#include <string.h>
 
 enum {
     GS_PUBLIC_KEY_SIZE = 32,
@@ -42,6 +43,10 @@ struct gs_key_pair {
     gs_public_key public_key;
     uint8_t secret_key[GS_SECRET_KEY_SIZE];
 };
+
+static inline bool gs_key_equal(const gs_public_key *a, const gs_public_key *b) {
+    return memcmp(a, b, sizeof *a) == 0;
+}
 
 /* The key pair of a 32-byte seed (RFC 8032). */
 void gs_key_pair_from_seed(const uint8_t seed[GS_SEED_SIZE], struct gs_key_pair *ret_pair);

@@ -9,10 +9,6 @@
 
 #include <string.h>
 
-static bool same_key(const gs_public_key *a, const gs_public_key *b) {
-    return memcmp(a, b, sizeof *a) == 0;
-}
-
 uint64_t gs_past_seq(const struct gs_core *core, const struct gs_past *past, const gs_origin *origin) {
     if (past->head == NULL) {
         return gs_vector_seq(&core->origins.applied, origin);
@@ -36,7 +32,7 @@ static const struct gs_retired *find_retired(const struct gs_core *core, const s
                                              const gs_public_key *key, const gs_public_key *heir) {
     for (uint32_t i = 0; i < core->closings->retired_count; i++) {
         const struct gs_retired *retired = &core->closings->retired[i];
-        if (same_key(&retired->key, key) && (heir == NULL || same_key(&retired->heir, heir)) &&
+        if (gs_key_equal(&retired->key, key) && (heir == NULL || gs_key_equal(&retired->heir, heir)) &&
             is_past(core, past, &retired->by, retired->seq)) {
             return retired;
         }
@@ -47,7 +43,7 @@ static const struct gs_retired *find_retired(const struct gs_core *core, const s
 static bool has_written(const struct gs_core *core, const struct gs_past *past, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
-        if (same_key(&origin->key, key) && gs_past_seq(core, past, &origin->origin) > 0) {
+        if (gs_key_equal(&origin->key, key) && gs_past_seq(core, past, &origin->origin) > 0) {
             return true;
         }
     }
@@ -78,7 +74,7 @@ static bool has_voted_late(const struct gs_core *core, const struct gs_past *pas
                            const gs_public_key *key) {
     for (uint32_t i = 0; proposal->over && i < core->origins.count; i++) {
         const struct gs_origin_state *voter = core->origins.list[i];
-        uint64_t seq = same_key(&voter->key, key) ? gs_past_seq(core, past, &voter->origin) : 0;
+        uint64_t seq = gs_key_equal(&voter->key, key) ? gs_past_seq(core, past, &voter->origin) : 0;
         uint64_t known = 0;
         if (seq > 0 && gs_witness_at(core, voter, seq, &proposal->by, &known) && known >= proposal->seq) {
             return true;
@@ -92,7 +88,7 @@ static bool has_voted(const struct gs_core *core, const struct gs_past *past, co
                       const gs_public_key *key) {
     for (uint32_t i = 0; i < proposal->vote_count; i++) {
         const struct gs_origin_state *voter = gs_registry_find(core, &proposal->votes[i].by);
-        if (voter != NULL && same_key(&voter->key, key) &&
+        if (voter != NULL && gs_key_equal(&voter->key, key) &&
             is_past(core, past, &voter->origin, proposal->votes[i].seq)) {
             return true;
         }
@@ -104,7 +100,7 @@ static bool all_voted(const struct gs_core *core, const struct gs_past *past, co
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
     for (uint32_t i = 0; by != NULL && i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_proof_is_live(core, past, trusted) && !same_key(&trusted->key, &by->key) &&
+        if (gs_proof_is_live(core, past, trusted) && !gs_key_equal(&trusted->key, &by->key) &&
             !has_voted(core, past, proposal, &trusted->key) && !gs_suspension_exempts(core, past, &trusted->key)) {
             return false;
         }
@@ -131,7 +127,7 @@ static bool others_settled(const struct gs_core *core, const struct gs_past *pas
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
     for (uint32_t i = 0; of != NULL && by != NULL && i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
-        bool concerned = !same_key(&other->key, &of->key) && !same_key(&other->key, &by->key) &&
+        bool concerned = !gs_key_equal(&other->key, &of->key) && !gs_key_equal(&other->key, &by->key) &&
                          is_ended(core, past, &other->key) && gs_past_seq(core, past, &other->origin) > 0 &&
                          !has_voted(core, past, proposal, &other->key);
         if (concerned && !is_settled(core, past, &other->origin)) {
@@ -147,7 +143,7 @@ static bool own_vote(const struct gs_core *core, const struct gs_proposal *propo
     for (uint32_t i = 0; i < proposal->vote_count; i++) {
         const struct gs_origin_state *voter = gs_registry_find(core, &proposal->votes[i].by);
         uint64_t seq = 0;
-        if (voter == NULL || !same_key(&voter->key, &core->origins.self->key)) {
+        if (voter == NULL || !gs_key_equal(&voter->key, &core->origins.self->key)) {
             continue;
         }
         if (!gs_witness_at(core, voter, proposal->votes[i].seq, &proposal->of, &seq)) {
@@ -166,13 +162,13 @@ bool gs_proof_is_orphaned(const struct gs_core *core, const struct gs_proposal *
         !others_settled(core, &here, proposal)) {
         return false;
     }
-    if (!same_key(&by->key, &core->origins.self->key) && !own_vote(core, proposal, &known)) {
+    if (!gs_key_equal(&by->key, &core->origins.self->key) && !own_vote(core, proposal, &known)) {
         return false;
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
         uint64_t seq =
-            same_key(&other->key, &core->origins.self->key) ? 0 : gs_vector_seq(&other->witnessed, &proposal->of);
+            gs_key_equal(&other->key, &core->origins.self->key) ? 0 : gs_vector_seq(&other->witnessed, &proposal->of);
         known = seq > known ? seq : known;
     }
     *ret_seq = known;
@@ -200,7 +196,7 @@ static bool follows_heir(const struct gs_core *core, const struct gs_past *past,
                          const gs_public_key *retired_key) {
     for (uint32_t i = 0; i < core->closings->retired_count; i++) {
         const struct gs_retired *retired = &core->closings->retired[i];
-        if (same_key(&retired->key, retired_key) && is_past(core, past, &retired->by, retired->seq) &&
+        if (gs_key_equal(&retired->key, retired_key) && is_past(core, past, &retired->by, retired->seq) &&
             gs_trust_follows(core->config.trust, key, &retired->heir)) {
             return true;
         }
@@ -210,7 +206,7 @@ static bool follows_heir(const struct gs_core *core, const struct gs_past *past,
 
 bool gs_proof_may_propose(const struct gs_core *core, const struct gs_past *past, const struct gs_origin_state *by,
                           const struct gs_origin_state *of) {
-    if (same_key(&by->key, &of->key)) {
+    if (gs_key_equal(&by->key, &of->key)) {
         return memcmp(by->incarnation.bytes, of->incarnation.bytes, GS_INCARNATION_SIZE) > 0;
     }
     return gs_trust_follows(core->config.trust, &by->key, &of->key) ||

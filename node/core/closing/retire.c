@@ -9,6 +9,7 @@
 #include "node/core/identity/catch_up.h"
 #include "node/core/log/group.h"
 #include "node/core/peers/joining.h"
+#include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/state/expiry_acks.h"
@@ -30,10 +31,6 @@ struct retiring {
 
 static bool is_named(const struct gs_trust_entry *entry, struct gs_slice region) {
     return strlen(entry->region) == region.length && memcmp(entry->region, region.bytes, region.length) == 0;
-}
-
-static bool is_ours(const struct gs_core *core, const struct gs_trust_entry *entry) {
-    return memcmp(&entry->key, &core->config.keys.public_key, sizeof entry->key) == 0;
 }
 
 /* The key by which the region counts, or NULL. */
@@ -67,7 +64,7 @@ static bool needs_heir(const struct gs_core *core, const struct gs_trust_entry *
     if (gs_closing_is_retired(core, &entry->key)) {
         return !is_over && !has_heir(core, &entry->key, region);
     }
-    return is_named(entry, region) && !is_ours(core, entry) &&
+    return is_named(entry, region) && !gs_key_is_own(core, &entry->key) &&
            (!entry->revoked || (!is_over && gs_joining_has_written(core, &entry->key)));
 }
 

@@ -5,12 +5,6 @@
 #include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
-#include <string.h>
-
-static bool same_key(const gs_public_key *a, const gs_public_key *b) {
-    return memcmp(a, b, sizeof *a) == 0;
-}
-
 static bool is_past(const struct gs_core *core, const struct gs_past *past, const struct gs_vote *event) {
     return event->seq > 0 && (past->head == NULL || gs_past_seq(core, past, &event->by) >= event->seq);
 }
@@ -19,7 +13,7 @@ static struct gs_suspension *find(const struct gs_core *core, const struct gs_cl
     for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
         struct gs_suspension *suspension = &core->closings->suspensions[i];
         if (suspension->proposed.seq == decision->final && gs_origin_equal(&suspension->proposed.by, &decision->of) &&
-            same_key(&suspension->key, &decision->key)) {
+            gs_key_equal(&suspension->key, &decision->key)) {
             return suspension;
         }
     }
@@ -60,7 +54,7 @@ void gs_suspension_apply(struct gs_core *core, const gs_origin *by, const struct
         suspension->held = step;
         suspension->vote_count = 1;
         closings->held_suspension_count++;
-        if (same_key(&suspension->key, &core->config.keys.public_key)) {
+        if (gs_key_equal(&suspension->key, &core->config.keys.public_key)) {
             closings->held_commit = core->log.open.number;
         }
     }
@@ -91,7 +85,7 @@ static bool is_end_witnessed(const struct gs_core *core, const struct gs_suspens
     bool has_third = false;
     for (uint32_t i = 0; driver != NULL && i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
-        if (same_key(&other->key, &suspension->key) || same_key(&other->key, &driver->key)) {
+        if (gs_key_equal(&other->key, &suspension->key) || gs_key_equal(&other->key, &driver->key)) {
             continue;
         }
         if (has_witnessed(other, &suspension->ended)) {
@@ -132,7 +126,7 @@ bool gs_suspension_has_voted(const struct gs_core *core, const struct gs_past *p
                              const struct gs_suspension *suspension, const gs_public_key *key) {
     for (uint32_t i = suspension->held.seq > 0 ? 1 : 0; i < suspension->vote_count; i++) {
         const struct gs_origin_state *voter = gs_registry_find(core, &suspension->votes[i].by);
-        if (voter != NULL && same_key(&voter->key, key) && is_past(core, past, &suspension->votes[i])) {
+        if (voter != NULL && gs_key_equal(&voter->key, key) && is_past(core, past, &suspension->votes[i])) {
             return true;
         }
     }
@@ -143,7 +137,7 @@ const struct gs_trust_entry *gs_suspension_find_nonvoter(const struct gs_core *c
                                                          const struct gs_suspension *suspension) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (!same_key(&trusted->key, &suspension->key) && gs_proof_is_live(core, past, trusted) &&
+        if (!gs_key_equal(&trusted->key, &suspension->key) && gs_proof_is_live(core, past, trusted) &&
             !gs_suspension_has_voted(core, past, suspension, &trusted->key)) {
             return trusted;
         }
@@ -155,7 +149,7 @@ bool gs_suspension_allows(const struct gs_core *core, const struct gs_past *past
                           const struct gs_closing_decision *decision) {
     const struct gs_suspension *suspension = find(core, decision);
     if (decision->step == GS_SUSPENSION_PROPOSES || decision->step == GS_SUSPENSION_VOTES) {
-        return !same_key(&decision->key, &past->origin->key);
+        return !gs_key_equal(&decision->key, &past->origin->key);
     }
     return suspension != NULL && is_past(core, past, &suspension->proposed) &&
            gs_origin_equal(gs_suspension_driver(core, past, suspension), &past->origin->origin) &&
@@ -164,7 +158,7 @@ bool gs_suspension_allows(const struct gs_core *core, const struct gs_past *past
 
 static bool holds_in(const struct gs_core *core, const struct gs_past *past, const struct gs_suspension *suspension,
                      const gs_public_key *key) {
-    return same_key(&suspension->key, key) && is_past(core, past, &suspension->held) &&
+    return gs_key_equal(&suspension->key, key) && is_past(core, past, &suspension->held) &&
            !is_past(core, past, &suspension->ended);
 }
 
@@ -194,12 +188,12 @@ bool gs_suspension_may_close(const struct gs_core *core, const struct gs_past *p
 bool gs_suspension_closes(const struct gs_core *core, const gs_origin *by, const gs_origin *of) {
     const struct gs_origin_state *state = core->closings->held_suspension_count > 0 ? gs_registry_find(core, of) : NULL;
     const struct gs_origin_state *closer = state != NULL ? gs_registry_find(core, by) : NULL;
-    if (closer == NULL || same_key(&closer->key, &state->key) || gs_closing_is_retired(core, &state->key)) {
+    if (closer == NULL || gs_key_equal(&closer->key, &state->key) || gs_closing_is_retired(core, &state->key)) {
         return false;
     }
     for (uint32_t i = 0; i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        if (suspension->held.seq > 0 && same_key(&suspension->key, &state->key) &&
+        if (suspension->held.seq > 0 && gs_key_equal(&suspension->key, &state->key) &&
             (gs_origin_equal(&suspension->held.by, by) || gs_closing_inherits(core, &suspension->held.by, by))) {
             return true;
         }
@@ -212,7 +206,7 @@ bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; !holds && core->closings->open_suspension_count > 0 && i < core->closings->suspension_count;
          i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        holds = suspension->held.seq > 0 && !suspension->is_over && same_key(&suspension->key, key);
+        holds = suspension->held.seq > 0 && !suspension->is_over && gs_key_equal(&suspension->key, key);
     }
     return holds;
 }
@@ -220,7 +214,7 @@ bool gs_suspension_holds(const struct gs_core *core, const gs_public_key *key) {
 bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        if (!suspension->is_over && same_key(&suspension->key, key) &&
+        if (!suspension->is_over && gs_key_equal(&suspension->key, key) &&
             (suspension->held.seq > 0 ||
              gs_suspension_has_voted(core, &(struct gs_past){0}, suspension, &core->config.keys.public_key))) {
             return true;
@@ -233,7 +227,7 @@ bool gs_suspension_excludes(const struct gs_core *core, const gs_public_key *key
 static bool may_be_unaware(const struct gs_core *core, const struct gs_proposal *proposal,
                            const struct gs_suspension *suspension) {
     const struct gs_origin_state *by = gs_registry_find(core, &proposal->by);
-    return by != NULL && by != core->origins.self && by->closed == 0 && !same_key(&by->key, &suspension->key) &&
+    return by != NULL && by != core->origins.self && by->closed == 0 && !gs_key_equal(&by->key, &suspension->key) &&
            !gs_origin_equal(&by->origin, &suspension->ended.by) && !has_witnessed(by, &suspension->ended);
 }
 
@@ -242,7 +236,7 @@ bool gs_suspension_mutes(const struct gs_core *core, const gs_public_key *key, c
     for (uint32_t i = 0; closings->held_suspension_count > 0 && i < closings->proposal_count; i++) {
         for (uint32_t j = 0; gs_origin_equal(&closings->proposals[i].of, of) && j < closings->suspension_count; j++) {
             const struct gs_suspension *suspension = &closings->suspensions[j];
-            if (suspension->held.seq > 0 && same_key(&suspension->key, key) &&
+            if (suspension->held.seq > 0 && gs_key_equal(&suspension->key, key) &&
                 may_be_unaware(core, &closings->proposals[i], suspension)) {
                 return true;
             }
@@ -255,7 +249,7 @@ bool gs_suspension_holds_other(const struct gs_core *core, const gs_public_key *
     bool holds = false;
     for (uint32_t i = 0; !holds && i < core->config.trust->count; i++) {
         const gs_public_key *other = &core->config.trust->entries[i].key;
-        holds = !same_key(other, key) && gs_suspension_holds(core, other);
+        holds = !gs_key_equal(other, key) && gs_suspension_holds(core, other);
     }
     return holds;
 }

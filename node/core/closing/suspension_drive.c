@@ -12,6 +12,7 @@
 #include "node/core/origins/stable.h"
 #include "node/core/peers/joining.h"
 #include "node/core/peers/members.h"
+#include "node/core/peers/peer.h"
 #include "node/core/peers/relay.h"
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
@@ -25,14 +26,6 @@
 enum { POLL_MS = 50 /* while a suspension changes its stage */, IDLE_MS = 250 };
 
 static const struct gs_past here = {0};
-
-static bool same_key(const gs_public_key *a, const gs_public_key *b) {
-    return memcmp(a, b, sizeof *a) == 0;
-}
-
-static bool is_own(const struct gs_core *core, const gs_public_key *key) {
-    return same_key(key, &core->config.keys.public_key);
-}
 
 /* Sets a field of this node's gs.member aggregate, and closes `value`. Returns 0, GS_EBUSY, or a failure of the core.
  * A peer validates a step against earlier batches, so the event begins a batch. */
@@ -66,7 +59,7 @@ static bool is_open(const struct gs_core *core, const struct gs_origin_state *or
 static const struct gs_trust_entry *find_failed(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (gs_stable_counts(core, trusted) && !same_key(&trusted->key, key) &&
+        if (gs_stable_counts(core, trusted) && !gs_key_equal(&trusted->key, key) &&
             !gs_failure_peer_works(core, &trusted->key)) {
             return trusted;
         }
@@ -80,7 +73,7 @@ static int check_members(const struct gs_core *core, const gs_public_key *key, s
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
         others += gs_stable_counts(core, trusted) ? 1 : 0;
-        if (!same_key(&trusted->key, key) && gs_suspension_excludes(core, &trusted->key)) {
+        if (!gs_key_equal(&trusted->key, key) && gs_suspension_excludes(core, &trusted->key)) {
             return gs_problem_set(problem, GS_ESUSPEND, NULL,
                                   "%s is suspended or being suspended, and only one region can be at a time",
                                   trusted->region);
@@ -133,13 +126,13 @@ static bool is_stalled(const struct gs_core *core, const gs_public_key *key) {
     bool any = false;
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        if (suspension->is_over || !same_key(&suspension->key, key)) {
+        if (suspension->is_over || !gs_key_equal(&suspension->key, key)) {
             continue;
         }
         const gs_origin *driver = gs_suspension_driver(core, &here, suspension);
         const struct gs_origin_state *state = gs_registry_find(core, driver);
         if (suspension->held.seq > 0 || state == NULL || state == core->origins.self ||
-            !(is_own(core, &state->key) || gs_origin_is_superseded(core, driver))) {
+            !(gs_key_is_own(core, &state->key) || gs_origin_is_superseded(core, driver))) {
             return false;
         }
         any = true;
@@ -160,7 +153,7 @@ static uint64_t find_last_step(const struct gs_core *core, const struct gs_suspe
         const struct gs_proposal *proposal = &core->closings->proposals[i];
         const struct gs_origin_state *of = gs_registry_find(core, &proposal->of);
         const struct gs_closed *closed = gs_closing_find(core, &proposal->of);
-        if (closed == NULL && of != NULL && same_key(&of->key, &suspension->key)) {
+        if (closed == NULL && of != NULL && gs_key_equal(&of->key, &suspension->key)) {
             return UINT64_MAX;
         }
         if (closed != NULL && gs_origin_equal(&proposal->by, driver)) {
@@ -181,7 +174,7 @@ static bool has_returned(const struct gs_core *core, const struct gs_suspension 
     }
     for (uint32_t i = 0; gs_failure_peer_works(core, &suspension->key) && i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
-        if (same_key(&origin->key, &suspension->key) && gs_vector_seq(&origin->witnessed, self) >= last) {
+        if (gs_key_equal(&origin->key, &suspension->key) && gs_vector_seq(&origin->witnessed, self) >= last) {
             return true;
         }
     }
@@ -200,7 +193,7 @@ static void assert_step(const struct gs_core *core, const struct gs_suspension *
         GS_ASSERT(drives && (suspension->held.seq == 0 || find_last_step(core, suspension, self) != UINT64_MAX));
         return;
     }
-    GS_ASSERT(suspension->held.seq == 0 && !is_own(core, key) && check(core, key, &problem) == 0);
+    GS_ASSERT(suspension->held.seq == 0 && !gs_key_is_own(core, key) && check(core, key, &problem) == 0);
     GS_ASSERT(step == GS_SUSPENSION_PROPOSES ? may_propose(core, key) : gs_peer_lease_granted_ms(core, key) == 0);
     GS_ASSERT(step != GS_SUSPENSION_HOLDS || (drives && gs_suspension_find_nonvoter(core, &here, suspension) == NULL &&
                                               !has_superseded_vote(core, suspension)));
@@ -239,7 +232,7 @@ static int advance(struct gs_core *core, const struct gs_suspension *suspension)
                          : check(core, &suspension->key, &problem) != 0 || has_superseded_vote(core, suspension))) {
         return write_step(core, suspension, GS_SUSPENSION_ENDS, (struct gs_slice){0});
     }
-    if (is_own(core, &suspension->key)) {
+    if (gs_key_is_own(core, &suspension->key)) {
         const uint64_t last = holds ? find_last_step(core, suspension, driver) : UINT64_MAX;
         if (last <= gs_vector_seq(&core->origins.applied, driver) && gs_vector_seq(&self->witnessed, driver) < last) {
             gs_ack_schedule(core, 0);
@@ -267,7 +260,7 @@ static bool is_first(const struct gs_core *core, const gs_public_key *key) {
         const bool precedes = is_drained != gs_drain_is_on(core)
                                   ? !is_drained
                                   : memcmp(&other->key, &core->config.keys.public_key, sizeof other->key) < 0;
-        if (precedes && gs_stable_counts(core, other) && !same_key(&other->key, key)) {
+        if (precedes && gs_stable_counts(core, other) && !gs_key_equal(&other->key, key)) {
             return false;
         }
     }
@@ -306,13 +299,14 @@ static enum gs_suspension_stage stage_of(const struct gs_core *core, const struc
     if (suspension->held.seq == 0) {
         return GS_SUSPENSION_VOTING;
     }
-    if (suspension->ended.seq > 0 || is_own(core, &suspension->key) || gs_failure_peer_works(core, &suspension->key)) {
+    if (suspension->ended.seq > 0 || gs_key_is_own(core, &suspension->key) ||
+        gs_failure_peer_works(core, &suspension->key)) {
         return GS_SUSPENSION_RETURNING;
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         const struct gs_closed *closed = gs_closing_find(core, &origin->origin);
-        if (same_key(&origin->key, &suspension->key) &&
+        if (gs_key_equal(&origin->key, &suspension->key) &&
             (closed != NULL ? gs_vector_seq(&core->log.stored, &closed->by) < closed->seq : is_open(core, origin))) {
             return GS_SUSPENSION_CLOSING;
         }
@@ -384,7 +378,7 @@ struct gs_suspension_report gs_suspension_describe(const struct gs_core *core, c
     const struct gs_suspension *found = NULL;
     for (uint32_t i = 0; core->closings->open_suspension_count > 0 && i < core->closings->suspension_count; i++) {
         const struct gs_suspension *suspension = &core->closings->suspensions[i];
-        if (!suspension->is_over && (key == NULL || same_key(&suspension->key, key)) &&
+        if (!suspension->is_over && (key == NULL || gs_key_equal(&suspension->key, key)) &&
             (found == NULL || found->held.seq == 0 || has_closed(core, suspension))) {
             found = suspension;
         }
@@ -427,7 +421,7 @@ static const char *find_risk(const struct gs_core *core, const struct gs_trust_e
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *of = core->origins.list[i];
-        if (same_key(&of->key, &member->key) && of->closed == 0 &&
+        if (gs_key_equal(&of->key, &member->key) && of->closed == 0 &&
             (of->forked ||
              gs_vector_seq(&peer->told, &of->origin) > gs_vector_seq(&core->origins.applied, &of->origin))) {
             return "has writes that this region has not applied yet";

@@ -18,8 +18,6 @@
 #include "node/core/receive/ack.h"
 #include "node/core/replica.h"
 
-#include <string.h>
-
 enum {
     RIVAL_ALIVE_MS = PEER_SILENCE_MS, /* a run whose link was taken over counts as alive for this long */
     NEWS_PER_KEY_MS = 250,            /* a key's statements go round at most this often */
@@ -43,14 +41,10 @@ void gs_instances_tell(struct gs_core *core, struct gs_peer_state *peer, struct 
     send_statement(&core->instances->statement, peer->id, update);
 }
 
-static bool same_key(const gs_public_key *a, const gs_public_key *b) {
-    return memcmp(a, b, sizeof *a) == 0;
-}
-
 static struct gs_instance_seen *find(struct gs_core *core, const struct gs_statement *statement) {
     for (uint32_t i = 0; i < core->instances->count; i++) {
         struct gs_instance_seen *seen = &core->instances->seen[i];
-        if (same_key(&seen->statement.key, &statement->key) &&
+        if (gs_key_equal(&seen->statement.key, &statement->key) &&
             gs_instance_equal(&seen->statement.instance, &statement->instance)) {
             return seen;
         }
@@ -76,7 +70,7 @@ static struct gs_instance_seen *make_room(struct gs_core *core) {
 static bool told_lately(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->instances->count; i++) {
         const struct gs_instance_seen *seen = &core->instances->seen[i];
-        if (same_key(&seen->statement.key, key) && seen->news_mono_ms != 0 &&
+        if (gs_key_equal(&seen->statement.key, key) && seen->news_mono_ms != 0 &&
             core->mono_ms - seen->news_mono_ms < NEWS_PER_KEY_MS) {
             return true;
         }
@@ -156,7 +150,7 @@ static void tell_of_rivals(struct gs_core *core, const struct gs_peer_state *pee
                            struct gs_update *update) {
     for (uint32_t i = 0; i < core->instances->count; i++) {
         const struct gs_statement *other = &core->instances->seen[i].statement;
-        if (same_key(&other->key, &statement->key) && !gs_instance_equal(&other->instance, &statement->instance)) {
+        if (gs_key_equal(&other->key, &statement->key) && !gs_instance_equal(&other->instance, &statement->instance)) {
             send_statement(other, peer->id, update);
         }
     }
@@ -205,12 +199,12 @@ void gs_instances_statement(struct gs_core *core, struct gs_peer_state *peer, co
         gs_update_drop(update, peer->id);
         return;
     }
-    if (same_key(&statement->key, &core->config.keys.public_key)) {
+    if (gs_key_equal(&statement->key, &core->config.keys.public_key)) {
         meet_rival(core, statement, update);
         return;
     }
     static const gs_instance nobody;
-    bool from_itself = same_key(&statement->key, &peer->key) && gs_instance_equal(&statement->rival, &nobody);
+    bool from_itself = gs_key_equal(&statement->key, &peer->key) && gs_instance_equal(&statement->rival, &nobody);
     bool news = false;
     struct gs_instance_seen *seen = remember(core, statement, from_itself, &news);
     if (news) {
@@ -238,7 +232,7 @@ void gs_instances_link_down(struct gs_core *core, gs_peer link, bool replaced) {
 bool gs_instances_rival_alive(const struct gs_core *core, const gs_public_key *key, const gs_instance *asker) {
     for (uint32_t i = 0; i < core->instances->count; i++) {
         const struct gs_instance_seen *seen = &core->instances->seen[i];
-        bool other = same_key(&seen->statement.key, key) && !gs_instance_equal(&seen->statement.instance, asker);
+        bool other = gs_key_equal(&seen->statement.key, key) && !gs_instance_equal(&seen->statement.instance, asker);
         bool replaced = seen->replaced_mono_ms != 0 && core->mono_ms - seen->replaced_mono_ms < RIVAL_ALIVE_MS;
         if (other && (seen->link != 0 || replaced)) {
             return true;

@@ -18,6 +18,7 @@
 #include "node/core/identity/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/peer.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
 #include "node/core/replica.h"
@@ -26,10 +27,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-
-static bool is_ours(const struct gs_core *core, const gs_public_key *key) {
-    return memcmp(key, &core->config.keys.public_key, sizeof *key) == 0;
-}
 
 static bool has_vouched(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->peers.count; i++) {
@@ -50,7 +47,7 @@ static bool takes_nothing(const struct gs_core *core, const gs_public_key *key) 
 static bool all_vouched(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *entry = &core->config.trust->entries[i];
-        if (!entry->revoked && !is_ours(core, &entry->key) && !takes_nothing(core, &entry->key) &&
+        if (!entry->revoked && !gs_key_is_own(core, &entry->key) && !takes_nothing(core, &entry->key) &&
             !has_vouched(core, &entry->key)) {
             return false;
         }

@@ -3,6 +3,7 @@
 #include "node/core/log/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
@@ -10,8 +11,6 @@
 #include "node/core/state/idempotency.h"
 #include "node/model/retention.h"
 #include "node/model/truncation.h"
-
-#include <string.h>
 
 enum {
     CANDIDATE_INTERVALS = 20,     /* of checkpoints, between two rewind points */
@@ -40,10 +39,6 @@ static bool is_needed(const struct gs_core *core) {
     return gs_base_matters(core) && count_other_members(core) >= 2;
 }
 
-static bool is_ours(const struct gs_core *core, const struct gs_origin_state *origin) {
-    return memcmp(&origin->key, &core->config.keys.public_key, sizeof origin->key) == 0;
-}
-
 /* No batch acknowledges an acknowledgment, so the peers' vectors count as well. */
 static bool is_replicated(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
     bool is_found = seq == 0;
@@ -52,7 +47,7 @@ static bool is_replicated(const struct gs_core *core, const gs_origin *origin, u
     }
     for (uint32_t i = 0; !is_found && i < core->origins.count; i++) {
         const struct gs_origin_state *other = core->origins.list[i];
-        is_found = !is_ours(core, other) && gs_vector_seq(&other->witnessed, origin) >= seq;
+        is_found = !gs_key_is_own(core, &other->key) && gs_vector_seq(&other->witnessed, origin) >= seq;
     }
     return is_found;
 }
@@ -66,7 +61,9 @@ static int take_candidate(struct gs_core *core, uint64_t low, uint64_t position,
     gs_vector_close(&rewinding->unconfirmed);
     for (uint32_t i = 0; error == 0 && i < core->origins.applied.count; i++) {
         const struct gs_head *head = &core->origins.applied.heads[i];
-        error = is_ours(core, gs_registry_find(core, &head->origin)) ? gs_vector_set(&rewinding->unconfirmed, head) : 0;
+        error = gs_key_is_own(core, &gs_registry_find(core, &head->origin)->key)
+                    ? gs_vector_set(&rewinding->unconfirmed, head)
+                    : 0;
     }
     return error;
 }

@@ -10,6 +10,7 @@
 #include "node/core/origins/merged.h"
 #include "node/core/peers/clocks.h"
 #include "node/core/peers/forms.h"
+#include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/core/state/erasure.h"
@@ -71,10 +72,6 @@ struct source {
     bool is_derived;         /* it is a copy that an unfinished merge made, so its original is saved too */
 };
 
-static bool is_own_key(const struct gs_core *core, const gs_public_key *key) {
-    return memcmp(key, &core->config.keys.public_key, sizeof *key) == 0;
-}
-
 static bool precedes(const gs_incarnation *a, const gs_incarnation *b) {
     return memcmp(a->bytes, b->bytes, GS_INCARNATION_SIZE) < 0;
 }
@@ -119,7 +116,7 @@ static void read_known(struct gs_core *core) {
     plan->origin_count = 0;
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
-        if (is_own_key(core, &origin->key) && (origin != core->origins.self || !plan->writes)) {
+        if (gs_key_is_own(core, &origin->key) && (origin != core->origins.self || !plan->writes)) {
             plan->origins[plan->origin_count] = origin->origin;
             gs_merged_read(core, &origin->origin, &plan->arena, &plan->known[plan->origin_count]);
             plan->origin_count += plan->known[plan->origin_count].count > 0;

@@ -2,6 +2,7 @@
 #include "node/core/peers/members.h"
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
+#include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
 #include "node/core/peers/relay.h"
 #include "node/core/replica.h"
@@ -23,14 +24,10 @@ struct gs_slice gs_members_record(const struct gs_buffer *record) {
     return gs_slice_make(record->bytes, record->length);
 }
 
-static bool is_own(const struct gs_core *core, const gs_public_key *key) {
-    return memcmp(key, &core->config.keys.public_key, sizeof *key) == 0;
-}
-
 /* A key that may be a member: trusted, not revoked, not ours. */
 static bool is_welcome(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_trust_entry *trusted = gs_trust_find_key(core->config.trust, key);
-    return trusted != NULL && !trusted->revoked && !is_own(core, key);
+    return trusted != NULL && !trusted->revoked && !gs_key_is_own(core, key);
 }
 
 /* The place of the key, or where it would stand. */
@@ -220,7 +217,7 @@ int gs_members_take(struct gs_core *core, struct gs_peer_state *peer, struct gs_
     if (error == GS_EVERSION) {
         return 0; /* of a newer program */
     }
-    if (error == 0 && is_own(core, &head.key)) {
+    if (error == 0 && gs_key_is_own(core, &head.key)) {
         return refute(core, peer, bytes, head.number, update);
     }
     if (error == 0) {
@@ -395,7 +392,7 @@ void gs_members_note(struct gs_core *core, struct gs_slice bytes) {
         if (reader.error != 0 || gs_member_read(record, &core->config.cluster, &member) != 0) {
             continue;
         }
-        if (is_own(core, &member.head.key)) {
+        if (gs_key_is_own(core, &member.head.key)) {
             core->members->number_seen = member.head.number;
         } else if (is_welcome(core, &member.head.key)) {
             put(core, &member, record, &news);

@@ -122,6 +122,8 @@ struct gs_peers {
 
 /* Returns the admitted peer with this link, or NULL. */
 struct gs_peer_state *gs_peer_find(struct gs_core *core, gs_peer id);
+/* True if the key is this node's. */
+bool gs_key_is_own(const struct gs_core *core, const gs_public_key *key);
 /* Returns the rejected peer with this key, or NULL. */
 const struct gs_peer_state *gs_peer_find_rejected(const struct gs_core *core, const gs_public_key *key);
 

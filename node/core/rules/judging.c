@@ -22,10 +22,6 @@
 
 enum { REPAIR_ROUNDS = 3 };
 
-static bool same_key(const gs_public_key *a, const gs_public_key *b) {
-    return memcmp(a, b, sizeof *a) == 0;
-}
-
 /* Lowers what is final to what `writer` has shown. Its next event is later than its last one, and later than every
  * event that it has applied. */
 static void limit_by(const struct gs_core *core, const struct gs_origin_state *writer,
@@ -51,7 +47,7 @@ static void describe(const struct gs_core *core, const struct gs_command *comman
         bool owned = origin == core->origins.self || command->result.origins.names[i].is_inherited;
         /* An earlier incarnation may have written a violation record that has not arrived yet. Only its closing
          * excludes that (gossip/CLOSING.md), and makes it inherited. */
-        bool earlier = same_key(&origin->key, &core->origins.self->key) && core->origins.self->is_latest &&
+        bool earlier = gs_key_equal(&origin->key, &core->origins.self->key) && core->origins.self->is_latest &&
                        origin->closed == 0; /* a suspension passes it to another region */
         origins[i] = (struct gs_verdict_origin){.seq = seq,
                                                 .acknowledged = known ? seq : 0,
