@@ -4,6 +4,7 @@
  * on that wait but how much a closing leaves behind. After a planned step nothing is on its way, so there is no wait.
  * A closing waits until it is proved by what is applied here. */
 #include "node/base/assertion.h"
+#include "node/base/items.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/confirm.h"
 #include "node/core/closing/failure.h"
@@ -44,20 +45,8 @@ static int write_decision(struct gs_core *core, const gs_origin *of, const char 
     const struct gs_slice seq = gs_slice_make(number.bytes, number.length);
     const struct gs_op ops[] = {{.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[0]}, .value = seq},
                                 {.kind = GS_OP_SET, .path = {.depth = 1, .names = &paths[1]}, .value = seq}};
-    struct gs_write_change change = {
-        .aggregate_type = gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)),
-        .aggregate_id = gs_slice_make(id, sizeof id - 1),
-        .kind = GS_WRITE_OPS,
-        .ops = ops,
-        .op_count = is_confirmed ? 2 : 1,
-    };
-    struct gs_write write = {
-        .event_type = gs_slice_make(event_type, strlen(event_type)),
-        .internal = true,
-        .change_count = 1,
-        .changes = &change,
-    };
-    int error = gs_write_own(core, &write);
+    int error = gs_write_own_ops(core, event_type, (struct gs_slice){0}, gs_characters_of(GS_ORIGIN_TYPE),
+                                 gs_characters_of(id), ops, is_confirmed ? 2 : 1);
     gs_buffer_close(&number);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
 }

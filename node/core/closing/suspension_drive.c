@@ -31,22 +31,11 @@ static const struct gs_past here = {0};
  * A peer validates a step against earlier batches, so the event begins a batch. */
 static int write_field(struct gs_core *core, const char *event_type, const char *name, struct gs_buffer *value,
                        struct gs_slice actor) {
-    char id[GS_MEMBER_ID_SIZE];
     const struct gs_slice path = gs_slice_make(name, strlen(name));
     const struct gs_op op = {
         .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value->bytes, value->length)};
-    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
-                                           .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
-                                           .kind = GS_WRITE_OPS,
-                                           .ops = &op,
-                                           .op_count = 1};
-    const struct gs_write write = {.event_type = gs_slice_make(event_type, strlen(event_type)),
-                                   .actor = actor,
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
     int error = core->log.writer.count > 0 ? gs_group_seal_own(core, &core->log.open) : 0;
-    error = error != 0 ? error : gs_write_own(core, &write);
+    error = error != 0 ? error : gs_write_own_member(core, event_type, actor, &op, 1);
     gs_buffer_close(value);
     return error == GS_EINVAL ? GS_EBUSY : error;
 }

@@ -28,8 +28,6 @@
 
 #include <globalstate/rights.h>
 
-#include <string.h>
-
 enum {
     AHEAD_MAX = 256,       /* states that are loaded for the walk at once, … */
     BUCKETS_AHEAD = 65536, /* … if there are as many among so many names */
@@ -88,15 +86,8 @@ static int take_from(struct gs_core *core, const struct gs_cell *cell) {
     gs_aggregate_visit_rights(cell->aggregate, look_at_counter, &taking);
     int error = 0;
     if (taking.count > 0) {
-        const char *type = "gs.rights.takeover";
-        struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
-                                         .aggregate_id = gs_cell_id(cell),
-                                         .kind = GS_WRITE_OPS,
-                                         .ops = taking.ops,
-                                         .op_count = taking.count};
-        struct gs_write write = {
-            .event_type = gs_slice_make(type, strlen(type)), .internal = true, .change_count = 1, .changes = &change};
-        error = gs_write_own(core, &write);
+        error = gs_write_own_ops(core, "gs.rights.takeover", (struct gs_slice){0}, gs_cell_type(cell), gs_cell_id(cell),
+                                 taking.ops, taking.count);
     }
     gs_arena_close(&taking.arena);
     return error;

@@ -1,4 +1,5 @@
 /* Writes the events of drains, and does their background work. */
+#include "node/base/items.h"
 #include "node/core/closing/closing.h"
 #include "node/core/closing/suspension.h"
 #include "node/core/drain/drain.h"
@@ -42,17 +43,8 @@ static int write_field(struct gs_core *core, const gs_origin *of, const struct f
     const struct gs_slice name = gs_slice_make(field->name, strlen(field->name));
     const struct gs_op op = {
         .kind = field->kind, .path = {.depth = 1, .names = &name}, .value = gs_slice_make(value->bytes, value->length)};
-    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_ORIGIN_TYPE, strlen(GS_ORIGIN_TYPE)),
-                                           .aggregate_id = gs_slice_make(id, sizeof id - 1),
-                                           .kind = GS_WRITE_OPS,
-                                           .ops = &op,
-                                           .op_count = 1};
-    const struct gs_write write = {.event_type = gs_slice_make(field->event_type, strlen(field->event_type)),
-                                   .actor = actor,
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
-    int error = gs_write_own(core, &write);
+    int error = gs_write_own_ops(core, field->event_type, actor, gs_characters_of(GS_ORIGIN_TYPE), gs_characters_of(id),
+                                 &op, 1);
     gs_buffer_close(value);
     return error;
 }

@@ -17,7 +17,6 @@ static const char *own_location(const struct gs_core *core) {
 
 /* Writes an event that sets the feature level and the version, the location if `moved`, and establishes the key. */
 static int declare(struct gs_core *core, bool moved) {
-    static const char type[] = "gs.member.reads";
     static const char *const names[] = {"reads", "version", "location", GS_ESTABLISHED_FIELD};
     enum { FIELD_COUNT = sizeof names / sizeof names[0] };
     const bool is_set[FIELD_COUNT] = {true, true, moved, gs_joining_must_establish(core, gs_keepers_is_alone(core))};
@@ -25,7 +24,6 @@ static int declare(struct gs_core *core, bool moved) {
     struct gs_buffer values[FIELD_COUNT] = {{0}};
     struct gs_op ops[FIELD_COUNT];
     uint32_t count = 0;
-    char id[GS_MEMBER_ID_SIZE];
     gs_write_uint(&values[0], core->config.reads);
     gs_write_str(&values[1], core->config.version, strlen(core->config.version));
     gs_write_str(&values[2], own_location(core), strlen(own_location(core)));
@@ -36,20 +34,7 @@ static int declare(struct gs_core *core, bool moved) {
         ops[count].value = gs_slice_make(values[i].bytes, values[i].length);
         count += is_set[i] ? 1 : 0;
     }
-    struct gs_write_change change = {
-        .aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
-        .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
-        .kind = GS_WRITE_OPS,
-        .ops = ops,
-        .op_count = count,
-    };
-    struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1),
-        .internal = true,
-        .change_count = 1,
-        .changes = &change,
-    };
-    int error = gs_write_own(core, &write);
+    int error = gs_write_own_member(core, "gs.member.reads", (struct gs_slice){0}, ops, count);
     for (int i = 0; i < FIELD_COUNT; i++) {
         gs_buffer_close(&values[i]);
     }

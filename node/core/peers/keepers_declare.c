@@ -15,24 +15,15 @@
 #include <string.h>
 
 static int declare(struct gs_core *core, const struct gs_keepers_view *view, uint64_t number) {
-    static const char type[] = "gs.member.sees";
     const struct gs_slice path = gs_slice_make(GS_KEEPERS_FIELD, strlen(GS_KEEPERS_FIELD));
     struct gs_buffer value = {0};
-    char id[GS_MEMBER_ID_SIZE];
     gs_write_array(&value, 2);
     gs_write_uint(&value, number);
     gs_write_str(&value, view->set, strlen(view->set));
     const struct gs_op op = {
         .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value.bytes, value.length)};
-    struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
-                                     .aggregate_id = gs_member_id(&core->config.keys.public_key, id),
-                                     .kind = GS_WRITE_OPS,
-                                     .ops = &op,
-                                     .op_count = 1};
-    struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
     gs_keepers_note_declaration(core, view);
-    int error = gs_write_own(core, &write);
+    int error = gs_write_own_member(core, "gs.member.sees", (struct gs_slice){0}, &op, 1);
     gs_buffer_close(&value);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* a later tick retries */
 }

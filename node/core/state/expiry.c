@@ -152,7 +152,6 @@ int gs_expiry_delete(struct gs_core *core, struct gs_cell *cell) {
 }
 
 int gs_expiry_declare_merge(struct gs_core *core) {
-    static const char type[] = GS_MERGE_PENDING_EVENT_TYPE;
     static const struct gs_slice name = {(const uint8_t *)GS_MERGING_FIELD, sizeof GS_MERGING_FIELD - 1};
     static const uint8_t yes[] = {0xc3}; /* true, in MessagePack */
     const gs_public_key *own = &core->config.keys.public_key;
@@ -165,16 +164,8 @@ int gs_expiry_declare_merge(struct gs_core *core) {
     if (is_declared == is_pending) {
         return 0;
     }
-    char id[GS_MEMBER_ID_SIZE];
     const struct gs_op op = {.kind = is_pending ? GS_OP_SET : GS_OP_UNSET, .path = {1, &name}, .value = {yes, 1}};
-    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_MEMBER_TYPE, strlen(GS_MEMBER_TYPE)),
-                                           .aggregate_id = gs_member_id(own, id),
-                                           .kind = GS_WRITE_OPS,
-                                           .ops = &op,
-                                           .op_count = 1};
-    const struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
-    const int error = gs_write_own(core, &write);
+    const int error = gs_write_own_member(core, GS_MERGE_PENDING_EVENT_TYPE, (struct gs_slice){0}, &op, 1);
     return error == GS_EBUSY ? 0 : error;
 }
 

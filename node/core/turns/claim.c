@@ -107,17 +107,7 @@ static const char *find_blocker(struct gs_core *core, struct gs_turn *turn) {
 /* The errors of gs_write_own. */
 static int write_record(struct gs_core *core, const struct gs_turn *turn, struct gs_slice actor,
                         const struct gs_op *ops, uint32_t op_count) {
-    const struct gs_write_change change = {.aggregate_type = text(GS_TURN_TYPE),
-                                           .aggregate_id = text(turn->id),
-                                           .kind = GS_WRITE_OPS,
-                                           .ops = ops,
-                                           .op_count = op_count};
-    const struct gs_write write = {.event_type = text("gs.rollback.turn"),
-                                   .actor = actor,
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
-    return gs_write_own(core, &write);
+    return gs_write_own_ops(core, "gs.rollback.turn", actor, text(GS_TURN_TYPE), text(turn->id), ops, op_count);
 }
 
 /* If the claim cannot be written now, the turn stays as it is. 0 or a failure of the core. */

@@ -102,19 +102,12 @@ static bool may_transfer(const struct gs_core *core, struct gs_peer_state *peer)
 
 static int write_transfer(struct gs_core *core, const struct gs_cell *cell, const struct gs_path *path,
                           const gs_origin *to, int64_t amount) {
-    static const char type[] = "gs.rights.transfer";
     struct gs_buffer number = {0};
     gs_write_int(&number, amount);
     struct gs_op op = {.kind = GS_OP_TRANSFER, .path = *path, .target = *to, .has_target = true};
     op.value = gs_slice_make(number.bytes, number.length);
-    struct gs_write_change change = {.aggregate_type = gs_cell_type(cell),
-                                     .aggregate_id = gs_cell_id(cell),
-                                     .kind = GS_WRITE_OPS,
-                                     .ops = &op,
-                                     .op_count = 1};
-    struct gs_write write = {
-        .event_type = gs_slice_make(type, sizeof type - 1), .internal = true, .change_count = 1, .changes = &change};
-    int error = gs_write_own(core, &write);
+    int error = gs_write_own_ops(core, "gs.rights.transfer", (struct gs_slice){0}, gs_cell_type(cell), gs_cell_id(cell),
+                                 &op, 1);
     gs_buffer_close(&number);
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* the peer repeats its request */
 }

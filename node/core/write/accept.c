@@ -1,15 +1,18 @@
 /* Adds a prepared event to the open group and applies it. Client writes and the node's own events both end here. */
+#include "node/base/items.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
 #include "node/core/log/priors.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/write.h"
 #include "node/core/write/writers.h"
+#include "node/model/internal_types.h"
 
 #include <string.h>
 
@@ -50,6 +53,25 @@ int gs_write_own(struct gs_core *core, const struct gs_write *write) {
     error = gs_write_apply(core, &prepared.event);
     gs_arena_close(&arena);
     return error;
+}
+
+int gs_write_own_ops(struct gs_core *core, const char *event_type, struct gs_slice actor, struct gs_slice type,
+                     struct gs_slice id, const struct gs_op *ops, uint32_t op_count) {
+    const struct gs_write_change change = {
+        .aggregate_type = type, .aggregate_id = id, .kind = GS_WRITE_OPS, .ops = ops, .op_count = op_count};
+    const struct gs_write write = {.event_type = gs_characters_of(event_type),
+                                   .actor = actor,
+                                   .internal = true,
+                                   .change_count = 1,
+                                   .changes = &change};
+    return gs_write_own(core, &write);
+}
+
+int gs_write_own_member(struct gs_core *core, const char *event_type, struct gs_slice actor, const struct gs_op *ops,
+                        uint32_t op_count) {
+    char id[GS_MEMBER_ID_SIZE];
+    return gs_write_own_ops(core, event_type, actor, gs_characters_of(GS_MEMBER_TYPE),
+                            gs_member_id(&core->config.keys.public_key, id), ops, op_count);
 }
 
 int gs_write_apply(struct gs_core *core, const struct gs_event *event) {

@@ -21,5 +21,11 @@ void gs_write_allocate_results(struct gs_command *command);
  * now (writers.h) or the next commit has no space for it, GS_EINVAL if the state does not allow it, or a fatal error.
  */
 int gs_write_own(struct gs_core *core, const struct gs_write *write);
+/* Calls gs_write_own with an event that applies `ops` to one aggregate. `actor` may be empty. */
+int gs_write_own_ops(struct gs_core *core, const char *event_type, struct gs_slice actor, struct gs_slice type,
+                     struct gs_slice id, const struct gs_op *ops, uint32_t op_count);
+/* The same, for this node's gs.member aggregate. */
+int gs_write_own_member(struct gs_core *core, const char *event_type, struct gs_slice actor, const struct gs_op *ops,
+                        uint32_t op_count);
 
 #endif
