@@ -61,6 +61,17 @@ void gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_
     update->log_reads[update->log_read_count++] = read;
 }
 
+void gs_update_log_read_origin(struct gs_update *update, gs_peer peer, const struct gs_vector *stored,
+                               const gs_origin *origin, uint64_t after) {
+    gs_update_log_read(update, peer, stored);
+    struct gs_vector *have = &update->log_reads[update->log_read_count - 1].have;
+    if (after > 0) {
+        (void)gs_vector_set(have, &(struct gs_head){.origin = *origin, .seq = after}); /* it replaces a head */
+    } else {
+        gs_vector_remove(have, origin);
+    }
+}
+
 void gs_update_load(struct gs_update *update, const struct gs_core_load *load) {
     gs_array_reserve((void **)&update->loads, &update->load_capacity, update->load_count, sizeof *update->loads);
     update->loads[update->load_count++] = *load;

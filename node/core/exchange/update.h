@@ -24,6 +24,9 @@ void gs_update_stage(struct gs_update *update, struct gs_buffer *bytes);
 /* Writes a note (metadata file), and takes the buffer's contents. An empty buffer deletes the note. */
 void gs_update_note(struct gs_update *update, const char *name, struct gs_buffer *bytes);
 void gs_update_log_read(struct gs_update *update, gs_peer peer, const struct gs_vector *have);
+/* Asks for the records of one origin that follow its event `after`. `stored` must contain the origin. */
+void gs_update_log_read_origin(struct gs_update *update, gs_peer peer, const struct gs_vector *stored,
+                               const gs_origin *origin, uint64_t after);
 void gs_update_load(struct gs_update *update, const struct gs_core_load *load);
 /* Asks the runtime to rebuild an aggregate from the log. Copies the request, including its version vector. */
 void gs_update_rebuild(struct gs_update *update, const struct gs_core_rebuild *rebuild);

@@ -30,27 +30,13 @@ int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const g
     if (busy || seq < 1 || seq > gs_vector_seq(&core->log.stored, origin)) {
         return GS_EBUSY;
     }
-    struct gs_vector have = {0};
-    struct gs_head before = {.origin = *origin, .seq = seq - 1};
-    gs_vector_copy(&have, &core->log.stored);
-    int error = 0;
-    if (before.seq > 0) {
-        error = gs_vector_set(&have, &before);
-    } else {
-        gs_vector_remove(&have, origin);
-    }
-    if (error == 0) {
-        gs_update_log_read(update, GS_CORE_FORK_READ, &have);
-    }
-    gs_vector_close(&have);
-    if (error == 0) {
-        *read = (struct gs_fork_read){.reader = reader,
-                                      .origin = *origin,
-                                      .seq = seq,
-                                      .peer = peer,
-                                      .until_mono_ms = core->mono_ms + ANSWER_TIMEOUT_MS};
-    }
-    return error;
+    gs_update_log_read_origin(update, GS_CORE_FORK_READ, &core->log.stored, origin, seq - 1);
+    *read = (struct gs_fork_read){.reader = reader,
+                                  .origin = *origin,
+                                  .seq = seq,
+                                  .peer = peer,
+                                  .until_mono_ms = core->mono_ms + ANSWER_TIMEOUT_MS};
+    return 0;
 }
 
 static void end_search(struct gs_core *core) {

@@ -101,22 +101,7 @@ int gs_forks_read(struct gs_core *core, struct gs_update *update) {
         if (origin->evidence.length == 0 || seq_before(core, origin, &before) != 0) {
             continue;
         }
-        struct gs_vector have = {0};
-        struct gs_head head = {.origin = origin->origin, .seq = before > 0 ? before : 1};
-        gs_vector_copy(&have, &core->log.stored);
-        int error = 0;
-        if (before > 0) {
-            error = gs_vector_set(&have, &head);
-        } else {
-            gs_vector_remove(&have, &origin->origin);
-        }
-        if (error == 0) {
-            gs_update_log_read(update, GS_CORE_OWN_READ, &have);
-        }
-        gs_vector_close(&have);
-        if (error != 0) {
-            return error;
-        }
+        gs_update_log_read_origin(update, GS_CORE_OWN_READ, &core->log.stored, &origin->origin, before);
         core->forks->reading = true;
         core->forks->read_origin = origin->origin;
     }

@@ -37,24 +37,10 @@ static void send_records(const struct gs_peer_state *peer, struct gs_slice *reco
     gs_snapshot_send(peer->id, &answer, update);
 }
 
-/* All of ours but what comes after `after` of one origin. */
-static int all_but(const struct gs_core *core, const gs_origin *origin, uint64_t after, struct gs_vector *ret_have) {
-    const struct gs_head head = {.origin = *origin, .seq = after};
-    gs_vector_copy(ret_have, &core->log.stored);
-    int error = 0;
-    if (after > 0) {
-        error = gs_vector_set(ret_have, &head);
-    } else {
-        gs_vector_remove(ret_have, origin);
-    }
-    return error;
-}
-
-int gs_ranges_ask(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *ask,
-                  struct gs_update *update) {
-    struct gs_vector have = {0};
+void gs_ranges_ask(struct gs_core *core, struct gs_peer_state *peer, const struct gs_snapshot *ask,
+                   struct gs_update *update) {
     if (peer->range.reading) {
-        return 0;
+        return;
     }
     peer->range.session = ask->session;
     peer->range.origin = ask->origin;
@@ -62,15 +48,10 @@ int gs_ranges_ask(struct gs_core *core, struct gs_peer_state *peer, const struct
     peer->range.until = ask->until != 0 ? ask->until : UINT64_MAX;
     if (gs_vector_seq(&core->log.stored, &ask->origin) <= ask->after) {
         send_records(peer, NULL, 0, update);
-        return 0;
+        return;
     }
-    int error = all_but(core, &ask->origin, ask->after, &have);
-    if (error == 0) {
-        peer->range.reading = true;
-        gs_update_log_read(update, peer->id | GS_CORE_RANGE_READ, &have);
-    }
-    gs_vector_close(&have);
-    return error;
+    peer->range.reading = true;
+    gs_update_log_read_origin(update, peer->id | GS_CORE_RANGE_READ, &core->log.stored, &ask->origin, ask->after);
 }
 
 /* Records of the origin that lie within the range and follow each other from its beginning. */
@@ -132,7 +113,7 @@ int gs_snapshot_message(struct gs_core *core, struct gs_peer_state *peer, struct
         error = error != 0 ? error : gs_bootstrap_answer(core, peer, &snapshot, update);
         break;
     case GS_SNAPSHOT_RANGE:
-        error = gs_ranges_ask(core, peer, &snapshot, update);
+        gs_ranges_ask(core, peer, &snapshot, update);
         break;
     case GS_SNAPSHOT_ROOT:
     case GS_SNAPSHOT_NODES:
