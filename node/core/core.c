@@ -294,7 +294,7 @@ int gs_core_step(struct gs_core *core, const struct gs_core_event *event, struct
         error = error != 0 ? error : gs_compact_consider(core);
         if (error == 0) {
             gs_cold_step(core, update);
-            error = gs_old_deps_step(core, update);
+            gs_old_deps_step(core, update);
         }
     }
     if (error == 0 && !core->mode.recovering) {

@@ -255,16 +255,7 @@ static int take_record(struct gs_core *core, struct gs_slice bytes) {
 
 int gs_decision_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                         struct gs_update *update) {
-    int error = take_record(core, message->records[0]);
-    if (error == GS_ENOMEM || error == GS_EUNTRUSTED) {
-        return error == GS_ENOMEM ? error : 0; /* our trust file and the peer's may differ for a while */
-    }
-    if (error != 0) {
-        core->stats.batches_refused++;
-        gs_update_drop(update, peer->id);
-        return 0;
-    }
-    return core->origins.self->forked ? gs_core_reincarnate(core) : 0;
+    return gs_forks_end_message(core, peer, take_record(core, message->records[0]), update);
 }
 
 int gs_decision_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {
@@ -428,21 +419,20 @@ static const char *importer_of(const struct gs_decision *decision, const gs_hash
     return first != NULL ? first->verdict.importer : "";
 }
 
-static int consider(struct gs_core *core, struct gs_decision *decision, struct gs_update *update) {
+static void consider(struct gs_core *core, struct gs_decision *decision, struct gs_update *update) {
     struct gs_origin_state *origin = gs_registry_find(core, &decision->origin);
     const struct gs_head *head = gs_vector_find(&core->origins.applied, &decision->origin);
     uint64_t seq = head != NULL ? head->seq : 0;
     uint64_t point = decision->seq;
     if (seq > point) {
-        int error = gs_fork_read_begin(core, GS_FORK_READS_FOR_DECISION, &decision->origin, point + 1, 0, update);
-        return error == GS_EBUSY ? 0 : error;
+        (void)gs_fork_read_begin(core, GS_FORK_READS_FOR_DECISION, &decision->origin, point + 1, 0, update);
+        return;
     }
     if (seq == point && seq > 0 && memcmp(&head->hash, point_hash(decision), sizeof head->hash) != 0) {
         decision->state = GS_DECISION_UNFIT;
     } else {
         follow(core, decision, origin);
     }
-    return 0;
 }
 
 void gs_decision_read(struct gs_core *core, const gs_origin *of, uint64_t seq, struct gs_slice bytes) {
@@ -485,19 +475,18 @@ int gs_decisions_tick(struct gs_core *core, struct gs_update *update) {
     if (core->decisions->count == 0) {
         return 0;
     }
-    int error = 0;
     drop_stuck(core);
-    for (uint32_t i = 0; error == 0 && i < core->decisions->count && !core->decisions->must_cut; i++) {
+    for (uint32_t i = 0; i < core->decisions->count && !core->decisions->must_cut; i++) {
         if (core->decisions->list[i].state == GS_DECISION_OPEN) {
-            error = consider(core, &core->decisions->list[i], update);
+            consider(core, &core->decisions->list[i], update);
         }
     }
-    for (uint32_t i = 0; error == 0 && i < core->peers.count; i++) {
+    for (uint32_t i = 0; i < core->peers.count; i++) {
         if (core->peers.list[i].heard) {
             gs_decisions_tell(core, &core->peers.list[i], update);
         }
     }
-    return error;
+    return 0;
 }
 
 bool gs_decisions_pending(const struct gs_core *core) {

@@ -23,12 +23,12 @@ static bool holds(const struct gs_batch_head *head, const gs_origin *origin, uin
     return gs_origin_equal(&head->origin, origin) && head->first_seq <= seq && seq <= gs_batch_last_seq(head);
 }
 
-int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
-                       gs_peer peer, struct gs_update *update) {
+bool gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
+                        gs_peer peer, struct gs_update *update) {
     struct gs_fork_read *read = &core->forks->log_read;
     bool busy = read->reader != GS_FORK_READS_NOT && core->mono_ms < read->until_mono_ms;
     if (busy || seq < 1 || seq > gs_vector_seq(&core->log.stored, origin)) {
-        return GS_EBUSY;
+        return false;
     }
     gs_update_log_read_origin(update, GS_CORE_FORK_READ, &core->log.stored, origin, seq - 1);
     *read = (struct gs_fork_read){.reader = reader,
@@ -36,7 +36,7 @@ int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const g
                                   .seq = seq,
                                   .peer = peer,
                                   .until_mono_ms = core->mono_ms + ANSWER_TIMEOUT_MS};
-    return 0;
+    return true;
 }
 
 static void end_search(struct gs_core *core) {
@@ -167,19 +167,17 @@ static void note_branch(struct gs_core *core, const struct gs_fork_read *read, s
     gs_message_close(&message);
 }
 
-static int learn_branches(struct gs_core *core, struct gs_update *update) {
+static void learn_branches(struct gs_core *core, struct gs_update *update) {
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         if (origin->has_here || !origin->forked) {
             continue;
         }
         uint64_t seq = telling_seq(core, origin);
-        int error = seq > 0 ? gs_fork_read_begin(core, GS_FORK_READS_FOR_BRANCH, &origin->origin, seq, 0, update) : 0;
-        if (error != 0 && error != GS_EBUSY) {
-            return error;
+        if (seq > 0) {
+            (void)gs_fork_read_begin(core, GS_FORK_READS_FOR_BRANCH, &origin->origin, seq, 0, update);
         }
     }
-    return 0;
 }
 
 void gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
@@ -216,46 +214,43 @@ void gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, 
 }
 
 /* A peer asks for our batch: read from the log, one at a time; who gets no answer asks again. */
-int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
-                  struct gs_update *update) {
+void gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
+                   struct gs_update *update) {
     uint64_t stored = gs_vector_seq(&core->log.stored, &message->origin);
     if (message->seq > stored) {
         struct gs_buffer none = {0};
         gs_message_write_fork_say(&message->origin, message->seq, (struct gs_slice){0}, &none);
         gs_update_send(update, peer->id, &none);
-        return 0;
+        return;
     }
-    int error = gs_fork_read_begin(core, GS_FORK_READS_FOR_PEER, &message->origin, message->seq, peer->id, update);
-    return error == GS_EBUSY ? 0 : error;
+    (void)gs_fork_read_begin(core, GS_FORK_READS_FOR_PEER, &message->origin, message->seq, peer->id, update);
 }
 
-int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
-                 struct gs_update *update) {
+void gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
+                  struct gs_update *update) {
     struct gs_fork_search *search = &core->forks->search;
     struct gs_record record;
     struct gs_batch_head head;
     if (!search->active || search->peer != peer->id || !gs_origin_equal(&search->origin, &message->origin) ||
         search->asked != message->seq || search->theirs.length > 0) {
-        return 0;
+        return;
     }
     if (message->record_count == 0) { /* its history ends before that */
         search->high = search->asked - 1;
         ask_next(core, update);
-        return 0;
+        return;
     }
     if (gs_record_parse_head(message->records[0], &record, &head) != 0 ||
         !holds(&head, &search->origin, search->asked)) {
         end_search(core);
         core->stats.batches_refused++;
         gs_update_drop(update, peer->id);
-        return 0;
+        return;
     }
     gs_forks_write_bare(&record, &search->theirs);
-    int error = gs_fork_read_begin(core, GS_FORK_READS_FOR_SEARCH, &search->origin, search->asked, peer->id, update);
-    if (error == GS_EBUSY) {
+    if (!gs_fork_read_begin(core, GS_FORK_READS_FOR_SEARCH, &search->origin, search->asked, peer->id, update)) {
         end_search(core); /* begun again with the next tick */
     }
-    return error == GS_EBUSY ? 0 : error;
 }
 
 /* It has told of the origin, and does not say that it has what we have. */
@@ -291,12 +286,9 @@ bool gs_fork_has_one_history(const struct gs_core *core, const struct gs_origin_
     return one;
 }
 
-int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
+static void search_tick(struct gs_core *core, struct gs_update *update) {
     struct gs_fork_search *search = &core->forks->search;
-    int learnt = learn_branches(core, update);
-    if (learnt != 0) {
-        return learnt;
-    }
+    learn_branches(core, update);
     if (search->active && core->mono_ms >= search->until_mono_ms) {
         end_search(core);
     }
@@ -320,7 +312,6 @@ int gs_fork_search_tick(struct gs_core *core, struct gs_update *update) {
                                           .turn = turn};
         ask(core, search->high, update);
     }
-    return 0;
 }
 
 void gs_fork_search_close(struct gs_core *core) {
@@ -328,9 +319,9 @@ void gs_fork_search_close(struct gs_core *core) {
 }
 
 int gs_forks_tick(struct gs_core *core, struct gs_update *update) {
-    if (core->stats.forks == 0) {
-        return 0;
+    if (core->stats.forks > 0) {
+        gs_forks_read(core, update);
+        search_tick(core, update);
     }
-    int error = gs_forks_read(core, update);
-    return error != 0 ? error : gs_fork_search_tick(core, update);
+    return 0;
 }

@@ -10,16 +10,15 @@ struct gs_core;
 struct gs_origin_state;
 struct gs_peer_state;
 
-/* Starts reading the local log record that contains event `seq` of `origin`. Returns GS_EBUSY if another read is in
+/* Starts reading the local log record that contains event `seq` of `origin`. Returns false if another read is in
  * progress or the event is not stored. */
-int gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
-                       gs_peer peer, struct gs_update *update);
+bool gs_fork_read_begin(struct gs_core *core, enum gs_fork_reader reader, const gs_origin *origin, uint64_t seq,
+                        gs_peer peer, struct gs_update *update);
 void gs_fork_read_done(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
-int gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
+void gs_fork_asked(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
+                   struct gs_update *update);
+void gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
                   struct gs_update *update);
-int gs_fork_told(struct gs_core *core, const struct gs_peer_state *peer, const struct gs_message *message,
-                 struct gs_update *update);
-int gs_fork_search_tick(struct gs_core *core, struct gs_update *update);
 /* While any origin is forked, reads this node's conflicting batches from the log, and searches for the point at which
  * the two histories diverge. */
 int gs_forks_tick(struct gs_core *core, struct gs_update *update);

@@ -375,20 +375,15 @@ static int answer_one(const struct gs_core *core, struct gs_command *command) {
 void gs_forks_command(struct gs_core *core, struct gs_command *command, struct gs_update *update) {
     GS_ASSERT_KIND(command, GS_COMMAND_FORKS);
     const struct gs_forks_request *request = &command->request.forks;
+    command->error = 0;
     if (request->dismissed_seq > 0) {
         gs_lost_copies_dismiss(core, request->id, request->dismissed_seq);
-        command->error = 0;
+    } else if (request->plans_repeat) {
+        command->error = plan_repeat(core, command);
+    } else if (request->id.length > 0) {
+        command->error = answer_one(core, command);
     } else {
-        if (request->plans_repeat) {
-            command->error = plan_repeat(core, command);
-        } else {
-            if (request->id.length > 0) {
-                command->error = answer_one(core, command);
-            } else {
-                answer_all(core, command);
-                command->error = 0;
-            }
-        }
+        answer_all(core, command);
     }
     gs_update_answer(update, command);
 }

@@ -78,7 +78,8 @@ int gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const s
         return 0;
     }
     gs_causal_clear(core, origin);
-    return gs_forks_read(core, update);
+    gs_forks_read(core, update);
+    return 0;
 }
 
 /* The seq before the batch of ours that the evidence contradicts. */
@@ -94,7 +95,7 @@ static int seq_before(const struct gs_core *core, const struct gs_origin_state *
     return at >= 1 && at <= stored ? 0 : GS_EBUSY; /* on its way to the store */
 }
 
-int gs_forks_read(struct gs_core *core, struct gs_update *update) {
+void gs_forks_read(struct gs_core *core, struct gs_update *update) {
     for (uint32_t i = 0; i < core->origins.count && !core->forks->reading; i++) {
         const struct gs_origin_state *origin = core->origins.list[i];
         uint64_t before = 0;
@@ -105,7 +106,6 @@ int gs_forks_read(struct gs_core *core, struct gs_update *update) {
         core->forks->reading = true;
         core->forks->read_origin = origin->origin;
     }
-    return 0;
 }
 
 static void send_proof(const struct gs_origin_state *origin, gs_peer peer, struct gs_update *update) {
@@ -154,14 +154,14 @@ void gs_forks_prove(struct gs_core *core, struct gs_origin_state *origin, const 
     keep_proof(core, origin, a, b, 0, update);
 }
 
-int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
+void gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     struct gs_origin_state *origin = gs_registry_find(core, &core->forks->read_origin);
     struct gs_record ours, theirs;
     struct gs_batch_head a, b;
     struct gs_reader reader;
     core->forks->reading = false;
     if (event->log_read.error != 0 || origin == NULL || origin->evidence.length == 0) {
-        return 0;
+        return;
     }
     gs_reader_init(&reader, event->log_read.records.bytes, event->log_read.records.length);
     struct gs_buffer evidence = origin->evidence;
@@ -176,10 +176,10 @@ int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, s
     } else {
         core->stats.forks--;
         origin->forked = false; /* no contradiction after all: what there is of it will be met again */
-        error = 0;
     }
     gs_buffer_close(&evidence);
-    return gs_forks_read(core, update);
+    gs_forks_read(core, update);
+    return;
 }
 
 /* Takes over a proof: 0, also if it is known already; GS_EFORMAT, GS_ESIGNATURE, GS_EUNTRUSTED, GS_ENOMEM. */
@@ -208,9 +208,7 @@ static int take_proof(struct gs_core *core, struct gs_slice first, struct gs_sli
     return error;
 }
 
-int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
-                     struct gs_update *update) {
-    int error = take_proof(core, message->records[0], message->records[1], peer->id, update);
+int gs_forks_end_message(struct gs_core *core, const struct gs_peer_state *peer, int error, struct gs_update *update) {
     if (error == GS_ENOMEM || error == GS_EUNTRUSTED) {
         return error == GS_ENOMEM ? error : 0; /* our trust file and the peer's may differ for a while */
     }
@@ -220,6 +218,12 @@ int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const str
         return 0;
     }
     return core->origins.self->forked ? gs_core_reincarnate(core) : 0;
+}
+
+int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
+                     struct gs_update *update) {
+    const int error = take_proof(core, message->records[0], message->records[1], peer->id, update);
+    return gs_forks_end_message(core, peer, error, update);
 }
 
 int gs_forks_recover(struct gs_core *core, const char *name, struct gs_slice bytes) {

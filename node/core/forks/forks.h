@@ -20,10 +20,12 @@ int gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const s
                    struct gs_update *update);
 /* Starts reading this node's conflicting batch from the log, in order to prove a detected fork. It handles one fork at
  * a time, and can read only batches that are already stored. */
-int gs_forks_read(struct gs_core *core, struct gs_update *update);
-int gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
+void gs_forks_read(struct gs_core *core, struct gs_update *update);
+void gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update);
 int gs_forks_message(struct gs_core *core, struct gs_peer_state *peer, const struct gs_message *message,
                      struct gs_update *update);
+/* Acts on `error`, the result of taking a peer's proof or decision. Returns 0 or a failure of the core. */
+int gs_forks_end_message(struct gs_core *core, const struct gs_peer_state *peer, int error, struct gs_update *update);
 int gs_forks_recover(struct gs_core *core, const char *name, struct gs_slice bytes);
 /* Replaces the proof that the origin has forked. The new proof consists of the verified, conflicting log records `a`
  * and `b`. */

@@ -35,23 +35,23 @@ static bool is_waiting(const struct gs_old_deps *progress) {
     return progress->wanted.seq > 0 && !progress->is_refuted;
 }
 
-int gs_old_deps_step(struct gs_core *core, struct gs_update *update) {
+void gs_old_deps_step(struct gs_core *core, struct gs_update *update) {
     struct gs_forks *forks = core->forks;
     if (!forks->has_wanted_deps || core->mono_ms < forks->deps_retry_mono_ms) {
-        return 0;
+        return;
     }
     for (uint32_t i = 0; i < core->origins.count; i++) {
         const uint32_t index = (forks->deps_turn + i) % core->origins.count;
         const struct gs_old_deps *progress = &core->origins.list[index]->old_deps;
         if (is_waiting(progress)) {
             const struct gs_head *dep = &progress->wanted;
-            int error = gs_fork_read_begin(core, GS_FORK_READS_FOR_DEPENDENCY, &dep->origin, dep->seq, 0, update);
-            forks->deps_turn = error == 0 ? index + 1 : index;
-            return error == GS_EBUSY ? 0 : error;
+            const bool has_begun =
+                gs_fork_read_begin(core, GS_FORK_READS_FOR_DEPENDENCY, &dep->origin, dep->seq, 0, update);
+            forks->deps_turn = has_begun ? index + 1 : index;
+            return;
         }
     }
     forks->has_wanted_deps = false;
-    return 0;
 }
 
 bool gs_old_deps_is_reading(const struct gs_core *core) {

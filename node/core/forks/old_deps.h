@@ -26,7 +26,7 @@ struct gs_old_deps {
  * read. Requires gs_causal_ready. */
 int gs_old_deps_verify(struct gs_core *core, struct gs_origin_state *writer, const struct gs_batch_head *head);
 /* Requests the next log read. */
-int gs_old_deps_step(struct gs_core *core, struct gs_update *update);
+void gs_old_deps_step(struct gs_core *core, struct gs_update *update);
 /* True if the pending GS_CORE_FORK_READ is this module's. The causal queue must be drained after its result. */
 bool gs_old_deps_is_reading(const struct gs_core *core);
 void gs_old_deps_read(struct gs_core *core, const struct gs_core_event *event);

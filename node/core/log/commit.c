@@ -145,7 +145,7 @@ int gs_group_stored(struct gs_core *core, uint64_t commit, int error, struct gs_
         gs_credit_pay(core, update);
     }
     if (failed == 0 && core->stats.forks > 0) {
-        failed = gs_forks_read(core, update);
+        gs_forks_read(core, update);
     }
     if (failed == 0 && gs_quarantine_has_release(core)) {
         failed = gs_held_retry(core);

@@ -394,9 +394,11 @@ static int take(struct gs_core *core, struct gs_peer_state *peer, struct gs_mess
     case GS_MESSAGE_FORK:
         return gs_forks_message(core, peer, message, update);
     case GS_MESSAGE_FORK_ASK:
-        return gs_fork_asked(core, peer, message, update);
+        gs_fork_asked(core, peer, message, update);
+        return 0;
     case GS_MESSAGE_FORK_SAY:
-        return gs_fork_told(core, peer, message, update);
+        gs_fork_told(core, peer, message, update);
+        return 0;
     case GS_MESSAGE_DECISION:
         return gs_decision_message(core, peer, message, update);
     case GS_MESSAGE_COMPARE:
@@ -546,7 +548,8 @@ int gs_sync_message(struct gs_core *core, const struct gs_core_event *event, str
 
 int gs_sync_log_read(struct gs_core *core, const struct gs_core_event *event, struct gs_update *update) {
     if (event->log_read.peer == GS_CORE_OWN_READ) {
-        return gs_forks_log_read(core, event, update);
+        gs_forks_log_read(core, event, update);
+        return 0;
     }
     if (event->log_read.peer == GS_CORE_FORK_READ) {
         if (gs_old_deps_is_reading(core)) {
