@@ -80,18 +80,12 @@ void gs_answer_root(struct gs_core *core, struct gs_comparison *c, struct gs_upd
     gs_comparison_send(c, &root, update);
 }
 
-static struct gs_digest_prefix prefix_of(const struct gs_compare_prefix *prefix) {
-    struct gs_digest_prefix result = {.depth = prefix->depth};
-    memcpy(result.path.bytes, prefix->path, sizeof result.path.bytes);
-    return result;
-}
-
 static void answer_open(struct gs_comparison *c, const struct gs_compare *question, struct gs_update *update) {
     struct gs_compare nodes = {.op = GS_COMPARE_NODES, .count = question->count};
     nodes.children = calloc(question->count, sizeof *nodes.children);
     for (uint32_t i = 0; i < question->count; i++) {
         struct gs_digest_entry entries[GS_DIGEST_FANOUT];
-        struct gs_digest_prefix prefix = prefix_of(&question->prefixes[i]);
+        struct gs_digest_prefix prefix = gs_prefix_from_wire(&question->prefixes[i]);
         if (prefix.depth == GS_DIGEST_DEPTH_MAX) {
             continue; /* nothing lies below a whole path */
         }
@@ -138,7 +132,7 @@ static void keep_state(struct gs_comparison *c, uint32_t item, struct gs_slice s
 /* The state of one leaf: from memory, if that is still what the leaf was made of, else from the log. */
 static int collect_state(struct gs_core *core, struct gs_comparison *c, const struct gs_compare_prefix *wanted,
                          uint32_t item, struct gs_update *update) {
-    struct gs_digest_prefix prefix = prefix_of(wanted);
+    struct gs_digest_prefix prefix = gs_prefix_from_wire(wanted);
     struct only only = {0};
     (void)gs_digest_tree_visit(&c->tree, &prefix, note_leaf, &only);
     if (only.count != 1) {
@@ -178,7 +172,7 @@ static int answer_mend(struct gs_core *core, struct gs_comparison *c, const stru
     c->answering = true;
     c->answer = (struct gs_compare){.op = GS_COMPARE_MENDED, .count = question->count};
     for (uint32_t i = 0; error == 0 && i < question->count; i++) {
-        struct gs_digest_prefix prefix = prefix_of(&question->prefixes[i]);
+        struct gs_digest_prefix prefix = gs_prefix_from_wire(&question->prefixes[i]);
         struct gs_digest_leaf leaf;
         c->answer.mended[i] = GS_MENDED_FAILED;
         if (prefix.depth == GS_DIGEST_DEPTH_MAX && gs_digest_tree_find(&c->tree, &prefix.path, &leaf)) {

@@ -113,6 +113,18 @@ void gs_comparison_send(const struct gs_comparison *comparison, struct gs_compar
     gs_update_send_in(update, comparison->peer, GS_LANE_BULK, &message);
 }
 
+struct gs_digest_prefix gs_prefix_from_wire(const struct gs_compare_prefix *prefix) {
+    struct gs_digest_prefix result = {.depth = prefix->depth};
+    memcpy(result.path.bytes, prefix->path, sizeof result.path.bytes);
+    return result;
+}
+
+struct gs_compare_prefix gs_prefix_to_wire(const struct gs_digest_prefix *prefix) {
+    struct gs_compare_prefix result = {.depth = prefix->depth};
+    memcpy(result.path, prefix->path.bytes, sizeof result.path);
+    return result;
+}
+
 int gs_comparison_minimum(const struct gs_vector *a, const struct gs_vector *b, struct gs_vector *ret_cut) {
     struct gs_vector cut = {0};
     int error = 0;
@@ -312,16 +324,20 @@ static void rebuilt_leaf(struct gs_core *core, struct gs_comparison *c, struct g
     }
 }
 
-/* Why a comparison cannot go on, to whoever is at its other end. */
-int gs_comparison_fail(struct gs_core *core, struct gs_comparison *c, enum gs_compare_end end, const char *reason,
-                       struct gs_update *update) {
-    struct gs_compare over = {.op = GS_COMPARE_END, .end = end};
-    gs_comparison_send(c, &over, update);
+static void abandon(struct gs_core *core, struct gs_comparison *c, const char *reason) {
     if (c->verify != NULL) {
         gs_verify_failed(core, c, reason);
     } else {
         gs_comparison_end(core, c);
     }
+}
+
+/* Why a comparison cannot go on, to whoever is at its other end. */
+int gs_comparison_fail(struct gs_core *core, struct gs_comparison *c, enum gs_compare_end end, const char *reason,
+                       struct gs_update *update) {
+    struct gs_compare over = {.op = GS_COMPARE_END, .end = end};
+    gs_comparison_send(c, &over, update);
+    abandon(core, c, reason);
     return 0;
 }
 
@@ -456,11 +472,7 @@ int gs_compares_tick(struct gs_core *core, struct gs_update *update) {
         if (c == NULL || core->mono_ms < c->deadline_mono_ms || c->stage == GS_COMPARING_SCRUB) {
             continue;
         }
-        if (c->verify != NULL) {
-            gs_verify_failed(core, c, "the peer does not respond");
-        } else {
-            gs_comparison_end(core, c);
-        }
+        abandon(core, c, "the peer does not respond");
     }
     return error;
 }
@@ -514,11 +526,7 @@ void gs_compares_peer_down(struct gs_core *core, gs_peer peer) {
     for (int i = 0; i < GS_COMPARES_MAX; i++) {
         struct gs_comparison *c = core->compares->sessions[i];
         if (c != NULL && c->peer == peer) {
-            if (c->verify != NULL) {
-                gs_verify_failed(core, c, "the link to the peer was lost");
-            } else {
-                gs_comparison_end(core, c);
-            }
+            abandon(core, c, "the link to the peer was lost");
         }
     }
 }
@@ -534,8 +542,7 @@ void gs_compares_retry_rebuilds(struct gs_core *core, struct gs_update *update) 
         slot->waits = false;
         if (c != NULL) {
             gs_compares_ask_slot(core, c, slot, update);
-        }
-        if (c == NULL) {
+        } else {
             slot->number = 0;
             compares->free_slots[compares->free_count++] = i;
         }

@@ -112,6 +112,9 @@ struct gs_comparison *gs_comparison_find(struct gs_core *core, uint64_t id);
 void gs_comparison_end(struct gs_core *core, struct gs_comparison *comparison);
 /* Sends what is filled in of `compare`, but for the session. */
 void gs_comparison_send(const struct gs_comparison *comparison, struct gs_compare *compare, struct gs_update *update);
+/* Convert a prefix between its form in messages and its form in the digest tree. */
+struct gs_digest_prefix gs_prefix_from_wire(const struct gs_compare_prefix *prefix);
+struct gs_compare_prefix gs_prefix_to_wire(const struct gs_digest_prefix *prefix);
 /* The pointwise minimum; `ret_cut` is zeroed or reused. GS_ECHAIN: the histories differ. */
 int gs_comparison_minimum(const struct gs_vector *a, const struct gs_vector *b, struct gs_vector *ret_cut);
 /* Brings the tree to the cut with `theirs`. GS_ECHAIN: the histories differ; GS_EOVERLOADED: too far apart. When it is

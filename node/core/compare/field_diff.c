@@ -1,5 +1,6 @@
 /* Names the fields in which two states of one aggregate differ: both are written as canonical values, whose maps are
  * sorted, and walked side by side. */
+#include "node/base/items.h"
 #include "node/core/compare/verify.h"
 
 #include <globalstate/aggregate.h>
@@ -52,20 +53,6 @@ static bool push_name(struct walk *walk, struct gs_slice name) {
     return true;
 }
 
-struct member {
-    struct gs_slice name, value;
-};
-
-static bool next_member(struct gs_reader *reader, uint32_t *left, struct member *ret_member) {
-    if (*left == 0 || reader->error != 0) {
-        return false;
-    }
-    --*left;
-    ret_member->name = gs_read_str(reader, SIZE_MAX);
-    ret_member->value = gs_skip_value(reader);
-    return reader->error == 0;
-}
-
 static void walk_values(struct walk *walk, struct gs_slice ours, struct gs_slice theirs);
 
 static void walk_member(struct walk *walk, struct gs_slice name, struct gs_slice ours, struct gs_slice theirs) {
@@ -80,21 +67,16 @@ static void walk_member(struct walk *walk, struct gs_slice name, struct gs_slice
 
 /* Maps are walked like a merge; as deep as a value may be. */
 static void walk_maps(struct walk *walk, struct gs_slice ours, struct gs_slice theirs) {
-    struct gs_reader a, b;
-    struct member left = {0}, right = {0};
-    gs_reader_init(&a, ours.bytes, ours.length);
-    gs_reader_init(&b, theirs.bytes, theirs.length);
-    a.nodes_left = b.nodes_left = UINT32_MAX;
-    uint32_t a_left = gs_read_map(&a, UINT32_MAX);
-    uint32_t b_left = gs_read_map(&b, UINT32_MAX);
-    bool has_a = next_member(&a, &a_left, &left);
-    bool has_b = next_member(&b, &b_left, &right);
+    struct gs_items left = gs_items_of(ours);
+    struct gs_items right = gs_items_of(theirs);
+    bool has_a = gs_items_next(&left);
+    bool has_b = gs_items_next(&right);
     while ((has_a || has_b) && walk->left > 0) {
         int order = !has_a ? 1 : !has_b ? -1 : gs_slice_compare(left.name, right.name);
         walk_member(walk, order <= 0 ? left.name : right.name, order <= 0 ? left.value : (struct gs_slice){0},
                     order >= 0 ? right.value : (struct gs_slice){0});
-        has_a = order <= 0 ? next_member(&a, &a_left, &left) : has_a;
-        has_b = order >= 0 ? next_member(&b, &b_left, &right) : has_b;
+        has_a = order <= 0 ? gs_items_next(&left) : has_a;
+        has_b = order >= 0 ? gs_items_next(&right) : has_b;
     }
 }
 

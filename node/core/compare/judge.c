@@ -26,8 +26,8 @@ void gs_verify_note_repaired(struct gs_verify *verify, const char *name) {
     }
 }
 
-static void find_fault(const struct gs_comparison *c, const struct gs_verify_item *item,
-                       const struct gs_core_event *event, uint32_t *ret_fault) {
+static uint32_t find_fault(const struct gs_comparison *c, const struct gs_verify_item *item,
+                           const struct gs_core_event *event) {
     struct gs_slice name = gs_slice_make(item->name, strlen(item->name));
     bool made = event->rebuilt.version > 0;
     gs_hash log = {{0}};
@@ -36,13 +36,12 @@ static void find_fault(const struct gs_comparison *c, const struct gs_verify_ite
         error = gs_rebuilt_hash(c, name, event->rebuilt.state, &log);
     }
     if (error != 0) {
-        *ret_fault = GS_FAULT_LOG;
-        return;
+        return GS_FAULT_LOG;
     }
     bool ours = item->here == made && (!made || same(&item->ours, &log, GS_HASH_SIZE));
     bool theirs = item->there == made &&
                   (!made || same(&item->theirs, &log, item->there_in_full ? GS_HASH_SIZE : GS_COMPARE_HASH_SIZE));
-    *ret_fault = (ours ? 0 : GS_FAULT_LOCAL) | (theirs ? 0 : GS_FAULT_REMOTE);
+    return (ours ? 0 : GS_FAULT_LOCAL) | (theirs ? 0 : GS_FAULT_REMOTE);
 }
 
 /* What differs between what we have (or, where memory went on, should have) and what the peer has. */
@@ -105,12 +104,11 @@ static bool is_erased_ahead(struct gs_core *core, const struct gs_comparison *c,
 void gs_verify_judge(struct gs_core *core, const struct gs_comparison *c, const struct gs_verify_item *item,
                      const struct gs_core_event *event) {
     struct gs_verify *verify = c->verify;
-    uint32_t fault = 0;
     if (is_erased_ahead(core, c, item)) {
         verify->erased++;
         return;
     }
-    find_fault(c, item, event, &fault);
+    const uint32_t fault = find_fault(c, item, event);
     if (fault == 0) {
         return; /* a few bytes of hash that differed by where they were cut */
     }

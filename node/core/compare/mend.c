@@ -25,12 +25,11 @@ static void hash_cell(const struct gs_core *core, const struct gs_cell *cell, gs
 }
 
 /* True if both have the same canonical form. */
-static void compare(const struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *other,
-                    bool *ret_equal) {
+static bool compare(const struct gs_core *core, const struct gs_cell *cell, const struct gs_aggregate *other) {
     gs_hash a, b;
     hash_cell(core, cell, &a);
     gs_digest_leaf_of(gs_digest_flushed_tree(core), cell->entry.key, other, &b);
-    *ret_equal = memcmp(a.bytes, b.bytes, GS_HASH_SIZE) == 0;
+    return memcmp(a.bytes, b.bytes, GS_HASH_SIZE) == 0;
 }
 
 enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot, const struct gs_core_event *event,
@@ -41,7 +40,6 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
     struct gs_slice type, id;
     struct gs_aggregate *aggregate = NULL;
     struct gs_cell *cell = NULL;
-    bool equal = false;
     if (event->rebuilt.error != 0 || !gs_name_split(name, &type, &id)) {
         return GS_MENDED_FAILED;
     }
@@ -64,8 +62,7 @@ enum gs_mended gs_mend(struct gs_core *core, const struct gs_rebuild_slot *slot,
         gs_aggregate_free(aggregate);
         return GS_MENDED_FAILED;
     }
-    compare(core, cell, aggregate, &equal);
-    if (equal && cell->version == version) {
+    if (compare(core, cell, aggregate) && cell->version == version) {
         gs_aggregate_free(aggregate);
         return GS_MENDED_WAS_RIGHT;
     }

@@ -286,15 +286,6 @@ static int examine(struct gs_core *core, struct gs_comparison *c, struct gs_slic
     return gs_compares_rebuild(core, c, GS_REBUILD_JUDGE, verify->item_count - 1, name, update);
 }
 
-static bool has_prefix(const gs_digest_path *path, const struct gs_digest_prefix *prefix) {
-    for (uint32_t i = 0; i < prefix->depth; i++) {
-        if (gs_digest_nibble(path, i) != gs_digest_nibble(&prefix->path, i)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* One state that was wanted. GS_EFORMAT: it is not what was claimed. */
 static int take_state(struct gs_core *core, struct gs_comparison *c, const struct gs_verify_want *want,
                       const struct gs_compare_state *state, struct gs_update *update) {
@@ -305,17 +296,12 @@ static int take_state(struct gs_core *core, struct gs_comparison *c, const struc
     gs_digest_path path = gs_digest_path_of(c->tree.key, state->name);
     gs_hash hash = {{0}};
     memcpy(hash.bytes, want->hash, GS_COMPARE_HASH_SIZE);
-    if (!has_prefix(&path, &want->prefix)) {
+    if (!gs_digest_has_prefix(&path, &want->prefix)) {
         return GS_EFORMAT;
     }
-    if (state->state.length > 0) {
-        int error = gs_rebuilt_hash(c, state->name, state->state, &hash);
-        if (error != 0) {
-            return GS_EFORMAT;
-        }
-        if (memcmp(hash.bytes, want->hash, GS_COMPARE_HASH_SIZE) != 0) {
-            return GS_EFORMAT;
-        }
+    if (state->state.length > 0 && (gs_rebuilt_hash(c, state->name, state->state, &hash) != 0 ||
+                                    memcmp(hash.bytes, want->hash, GS_COMPARE_HASH_SIZE) != 0)) {
+        return GS_EFORMAT;
     }
     struct below below = {.verify = c->verify, .except = &path};
     (void)gs_digest_tree_visit(&c->tree, &want->prefix, push_missing, &below);
@@ -390,8 +376,7 @@ static void ask_open(struct gs_comparison *c, struct gs_update *update) {
     struct gs_compare open = {.op = GS_COMPARE_OPEN, .prefixes = prefixes};
     while (open.count < GS_COMPARE_OPEN_MAX && verify->opened + open.count < verify->frontier_count) {
         const struct gs_digest_prefix *prefix = &verify->frontier[verify->opened + open.count];
-        prefixes[open.count].depth = prefix->depth;
-        memcpy(prefixes[open.count++].path, prefix->path.bytes, GS_COMPARE_PATH_SIZE);
+        prefixes[open.count++] = gs_prefix_to_wire(prefix);
     }
     verify->opening = open.count;
     gs_comparison_send(c, &open, update);
@@ -403,8 +388,7 @@ static void ask_want(struct gs_comparison *c, struct gs_update *update) {
     struct gs_compare want = {.op = GS_COMPARE_WANT, .prefixes = prefixes};
     while (want.count < GS_COMPARE_WANT_MAX && verify->wanted + want.count < verify->want_count) {
         const struct gs_digest_prefix *prefix = &verify->wants[verify->wanted + want.count].prefix;
-        prefixes[want.count].depth = prefix->depth;
-        memcpy(prefixes[want.count++].path, prefix->path.bytes, GS_COMPARE_PATH_SIZE);
+        prefixes[want.count++] = gs_prefix_to_wire(prefix);
     }
     verify->wanting = want.count;
     gs_comparison_send(c, &want, update);

@@ -73,6 +73,15 @@ uint8_t gs_digest_nibble(const gs_digest_path *path, uint32_t depth) {
     return depth % 2 == 0 ? (uint8_t)(byte >> 4) : (uint8_t)(byte & 15);
 }
 
+bool gs_digest_has_prefix(const gs_digest_path *path, const struct gs_digest_prefix *prefix) {
+    for (uint32_t i = 0; i < prefix->depth; i++) {
+        if (gs_digest_nibble(path, i) != gs_digest_nibble(&prefix->path, i)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 struct gs_digest_prefix gs_digest_child(const struct gs_digest_prefix *prefix, uint8_t nibble) {
     struct gs_digest_prefix child = *prefix;
     child.path.bytes[prefix->depth / 2] |= (uint8_t)(prefix->depth % 2 == 0 ? nibble << 4 : nibble);

@@ -53,6 +53,7 @@ gs_digest_path gs_digest_path_of(const uint8_t key[GS_DIGEST_KEY_SIZE], struct g
 void gs_digest_leaf_hash(const uint8_t key[GS_DIGEST_KEY_SIZE], struct gs_slice name, struct gs_slice canonical,
                          gs_hash *ret_hash);
 uint8_t gs_digest_nibble(const gs_digest_path *path, uint32_t depth);
+bool gs_digest_has_prefix(const gs_digest_path *path, const struct gs_digest_prefix *prefix);
 /* The prefix of child `nibble`; depth < GS_DIGEST_DEPTH_MAX. */
 struct gs_digest_prefix gs_digest_child(const struct gs_digest_prefix *prefix, uint8_t nibble);
 

@@ -179,12 +179,6 @@ void gs_bootstrap_consider(struct gs_core *core, struct gs_peer_state *peer, str
     begin_with(core, peer, update);
 }
 
-static struct gs_compare_prefix wire_prefix(const struct gs_digest_prefix *prefix) {
-    struct gs_compare_prefix result = {.depth = prefix->depth};
-    memcpy(result.path, prefix->path.bytes, sizeof result.path);
-    return result;
-}
-
 static int take_root(struct gs_core *core, const struct gs_peer_state *peer, struct gs_snapshot *answer,
                      struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
@@ -245,7 +239,7 @@ static int take_part(struct gs_core *core, const struct gs_snapshot *answer, str
 static int take_leaf_part(struct gs_core *core, const struct gs_snapshot *answer, struct gs_update *update) {
     struct gs_bootstrap *bootstrap = core->bootstrap;
     struct gs_buffer *leaf = &bootstrap->leaf;
-    struct gs_compare_prefix prefix = wire_prefix(&bootstrap->asked_nodes[0].prefix);
+    struct gs_compare_prefix prefix = gs_prefix_to_wire(&bootstrap->asked_nodes[0].prefix);
     struct gs_snapshot chunk = {.op = GS_SNAPSHOT_CHUNK, .count = 1, .prefixes = &prefix};
     if (answer->part != bootstrap->root.part_count + bootstrap->leaf_parts ||
         answer->body.length > GS_SNAPSHOT_PART_BYTES) {
@@ -374,7 +368,7 @@ static void ask_ahead(struct gs_core *core, struct gs_update *update) {
         if (!is_chunk(bootstrap, node)) {
             return;
         }
-        struct gs_compare_prefix prefix = wire_prefix(&node->prefix);
+        struct gs_compare_prefix prefix = gs_prefix_to_wire(&node->prefix);
         const struct gs_snapshot question = {
             .op = GS_SNAPSHOT_WANT, .session = bootstrap->session, .count = 1, .prefixes = &prefix};
         bootstrap->ahead[bootstrap->ahead_count++] = *node;
@@ -406,7 +400,7 @@ static void ask_next(struct gs_core *core, struct gs_update *update) {
         if (chunk && question.count > 0) {
             break;
         }
-        prefixes[question.count] = wire_prefix(&node->prefix);
+        prefixes[question.count] = gs_prefix_to_wire(&node->prefix);
         bootstrap->asked_nodes[question.count++] = *node;
         bootstrap->node_count--;
         if (chunk) {

@@ -104,20 +104,11 @@ int gs_bootstrap_take_nodes(struct gs_bootstrap *bootstrap, const struct gs_snap
     return error;
 }
 
-static bool lies_below(const gs_digest_path *path, const struct gs_digest_prefix *prefix) {
-    for (uint32_t i = 0; i < prefix->depth; i++) {
-        if (gs_digest_nibble(path, i) != gs_digest_nibble(&prefix->path, i)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 void gs_bootstrap_prefer_schemas(struct gs_bootstrap *bootstrap) {
     for (; bootstrap->schemas_requested < bootstrap->schema_count; bootstrap->schemas_requested++) {
         for (uint32_t i = 0; i < bootstrap->node_count; i++) {
             const struct gs_bootstrap_node node = bootstrap->nodes[i];
-            if (lies_below(&bootstrap->schemas[bootstrap->schemas_requested], &node.prefix)) {
+            if (gs_digest_has_prefix(&bootstrap->schemas[bootstrap->schemas_requested], &node.prefix)) {
                 bootstrap->nodes[i] = bootstrap->nodes[bootstrap->node_count - 1];
                 bootstrap->nodes[bootstrap->node_count - 1] = node;
                 return;
@@ -154,7 +145,8 @@ static int take_leaf(const struct gs_core *core, struct gs_reader *reader, const
         gs_staged_remove(staged, &path, name); /* a removal, of the stage */
         return 0;
     }
-    if (version == 0 || gs_core_is_foreign(core, type, id) || (prefix != NULL && !lies_below(&path, prefix))) {
+    if (version == 0 || gs_core_is_foreign(core, type, id) ||
+        (prefix != NULL && !gs_digest_has_prefix(&path, prefix))) {
         return GS_EFORMAT;
     }
     const struct gs_keep_state leaf = {.type = type,

@@ -136,18 +136,12 @@ void gs_giving_root(struct gs_core *core, struct gs_comparison *c, struct gs_upd
     c->deadline_mono_ms = core->mono_ms + GS_COMPARE_IDLE_MS;
 }
 
-static struct gs_digest_prefix prefix_of(const struct gs_compare_prefix *prefix) {
-    struct gs_digest_prefix result = {.depth = prefix->depth};
-    memcpy(result.path.bytes, prefix->path, sizeof result.path.bytes);
-    return result;
-}
-
 static void answer_open(const struct gs_comparison *c, const struct gs_snapshot *question, struct gs_update *update) {
     struct gs_snapshot nodes = {.op = GS_SNAPSHOT_NODES, .session = c->session, .count = question->count};
     nodes.children = calloc(question->count, sizeof *nodes.children);
     for (uint32_t i = 0; i < question->count; i++) {
         struct gs_digest_entry entries[GS_DIGEST_FANOUT];
-        struct gs_digest_prefix prefix = prefix_of(&question->prefixes[i]);
+        struct gs_digest_prefix prefix = gs_prefix_from_wire(&question->prefixes[i]);
         if (prefix.depth == GS_DIGEST_DEPTH_MAX) {
             continue;
         }
@@ -260,7 +254,7 @@ static int fill(struct gs_core *core, struct gs_comparison *c, uint32_t item, st
 static int answer_want(struct gs_core *core, struct gs_comparison *c, const struct gs_snapshot *question,
                        struct gs_update *update) {
     struct gs_giving *giving = c->giving;
-    struct gs_digest_prefix prefix = prefix_of(question->prefixes);
+    struct gs_digest_prefix prefix = gs_prefix_from_wire(question->prefixes);
     if (giving->large.length > 0 &&
         memcmp(&giving->large_prefix, question->prefixes, sizeof giving->large_prefix) == 0) {
         send_end(c->peer, c->session, GS_SNAPSHOT_LARGE, update);
