@@ -45,14 +45,6 @@ bool gs_change_removes(const struct gs_change *change) {
     return gs_op_has(change->kind, GS_OPS_REMOVES);
 }
 
-bool gs_path_contains(const struct gs_path *outer, const struct gs_path *inner) {
-    bool does = outer->depth <= inner->depth;
-    for (uint32_t i = 0; does && i < outer->depth; i++) {
-        does = gs_slice_compare(outer->names[i], inner->names[i]) == 0;
-    }
-    return does;
-}
-
 static bool covers(const struct gs_change *a, const struct gs_change *b) {
     const bool are_elements = gs_op_has(a->kind, GS_OPS_NAMES_ELEMENT) && gs_op_has(b->kind, GS_OPS_NAMES_ELEMENT);
     return gs_path_contains(&a->path, &b->path) && (!are_elements || gs_slice_compare(a->value, b->value) == 0) &&

@@ -13,6 +13,7 @@
 #include "node/core/forks/saved_records.h"
 #include "node/core/home/home.h"
 #include "node/core/identity/catch_up.h"
+#include "node/core/index/where.h"
 #include "node/core/lost/lost_copies.h"
 #include "node/core/merge/lost_writes.h"
 #include "node/core/merge/merge.h"
@@ -254,21 +255,13 @@ int gs_import_recover(struct gs_core *core, const char *name, struct gs_slice by
     return error != 0 || is_left ? error : add_note(core, name, bytes, is_copy);
 }
 
-static bool same_path(const struct gs_path *a, const struct gs_path *b) {
-    bool same = a->depth == b->depth;
-    for (uint32_t i = 0; same && i < a->depth; i++) {
-        same = gs_slice_compare(a->names[i], b->names[i]) == 0;
-    }
-    return same;
-}
-
 /* A run of elements goes to the end of its list: where it stood among others is not in the delta. `ops` are those of
  * the same delta before it. */
 static uint64_t place_insert(const struct gs_aggregate *state, const struct gs_op *ops, uint32_t count,
                              const struct gs_path *path) {
     uint64_t position = state != NULL ? gs_aggregate_count_entries(state, path) : 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (ops[i].kind == GS_OP_INSERT && same_path(&ops[i].path, path)) {
+        if (ops[i].kind == GS_OP_INSERT && gs_index_is_path(&ops[i].path, path)) {
             struct gs_reader reader;
             gs_reader_init(&reader, ops[i].value.bytes, ops[i].value.length);
             position += gs_read_array(&reader, UINT32_MAX);

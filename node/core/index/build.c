@@ -37,23 +37,14 @@ static bool free_some(struct gs_index_version *version, uint32_t aggregates) {
     return true;
 }
 
-static void copy_path(struct gs_arena *arena, const struct gs_path *path, struct gs_path *ret_path) {
-    struct gs_slice *names = gs_arena_alloc(arena, path->depth * sizeof *names);
-    for (uint32_t i = 0; i < path->depth; i++) {
-        names[i] =
-            gs_slice_make(gs_arena_copy(arena, path->names[i].bytes, path->names[i].length), path->names[i].length);
-    }
-    *ret_path = (struct gs_path){.depth = path->depth, .names = names};
-}
-
 static void add_field(struct gs_index_version *version, const struct gs_schema_field *field) {
     struct gs_rename *rename = &version->renames[version->fields.count];
     struct gs_path *path = &version->paths[version->fields.count++];
     struct gs_path names = {0};
-    copy_path(&version->arena, &field->path, path);
+    gs_path_copy(&field->path, &version->arena, path);
     if (field->rename != NULL) {
-        copy_path(&version->arena, &(struct gs_path){.depth = field->rename->count, .names = field->rename->names},
-                  &names);
+        gs_path_copy(&(struct gs_path){.depth = field->rename->count, .names = field->rename->names}, &version->arena,
+                     &names);
         *rename = (struct gs_rename){.count = names.depth, .stored = path->names[0]};
         memcpy(rename->names, names.names, names.depth * sizeof *names.names);
     }

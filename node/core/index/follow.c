@@ -9,6 +9,7 @@
 #include "node/core/log/keeping.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
+#include "node/model/paths.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -121,18 +122,9 @@ struct following {
 
 enum { NEEDS_ALL = 1 }; /* a result besides 0 and errors: the whole aggregate must be reindexed */
 
-/* True if one of the paths begins with the other. */
-static bool overlap(const struct gs_path *a, const struct gs_path *b) {
-    bool same = true;
-    for (uint32_t i = 0; i < a->depth && i < b->depth && same; i++) {
-        same = gs_slice_compare(a->names[i], b->names[i]) == 0;
-    }
-    return same;
-}
-
 /* Any change under a name of a renamed field can decide which of the names holds the field. */
 static bool is_related(const struct gs_change *change, const struct gs_path *path, const struct gs_rename *rename) {
-    return overlap(&change->path, path) || (rename->count > 0 && gs_rename_has(rename, change->path.names[0]));
+    return gs_paths_overlap(&change->path, path) || (rename->count > 0 && gs_rename_has(rename, change->path.names[0]));
 }
 
 bool gs_index_version_is_affected(const struct gs_index_version *version, const struct gs_delta *delta) {
@@ -147,7 +139,7 @@ bool gs_index_version_is_affected(const struct gs_index_version *version, const 
 
 static bool edits_set(const struct gs_change *change, const struct gs_path *path) {
     return (change->kind == GS_OP_ADD || change->kind == GS_OP_REMOVE) && change->path.depth == path->depth &&
-           overlap(&change->path, path);
+           gs_paths_overlap(&change->path, path);
 }
 
 /* The key of a value, valid until the next one is written. */

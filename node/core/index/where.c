@@ -4,6 +4,7 @@
 #include "gossip/bytes.h"
 #include "gossip/identity.h"
 #include "node/core/index/key.h"
+#include "node/model/paths.h"
 
 #include <globalstate/json.h>
 #include <globalstate/traits.h>
@@ -35,11 +36,7 @@ static int reject_name(const struct reading *reading, int code, struct gs_slice 
 }
 
 bool gs_index_is_path(const struct gs_path *a, const struct gs_path *b) {
-    bool same = a->depth == b->depth;
-    for (uint32_t i = 0; same && i < a->depth; i++) {
-        same = gs_slice_compare(a->names[i], b->names[i]) == 0;
-    }
-    return same;
+    return a->depth == b->depth && gs_paths_overlap(a, b);
 }
 
 bool gs_index_is_field(const struct gs_index_fields *fields, uint32_t number, const struct gs_schema_field *field) {

@@ -10,6 +10,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/model/command.h"
 #include "node/model/op_properties.h"
+#include "node/model/paths.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json.h>
@@ -437,11 +438,8 @@ static const struct gs_path *find_endangered(const struct subject *subject, cons
     for (uint32_t i = 0; op->kind != GS_OP_REQUIRE && (field = gs_access_field(&subject->rules->access, i)) != NULL;
          i++) {
         const struct gs_path stored = gs_access_resolve(schema, subject->aggregate, field, names[1]);
-        bool overlaps = true;
-        for (uint32_t j = 0; overlaps && j < written.depth && j < stored.depth; j++) {
-            overlaps = gs_slice_compare(written.names[j], stored.names[j]) == 0;
-        }
-        if (overlaps && gs_access_may_restore(schema, field, gs_characters_of(gs_op_name((int)op->kind)))) {
+        if (gs_paths_overlap(&written, &stored) &&
+            gs_access_may_restore(schema, field, gs_characters_of(gs_op_name((int)op->kind)))) {
             return field;
         }
     }

@@ -4,6 +4,7 @@
 #include "node/core/rules/access.h"
 #include "node/model/actor.h"
 #include "node/model/op_properties.h"
+#include "node/model/paths.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/growth.h>
@@ -22,11 +23,7 @@ struct joining {
 static bool begins_with(const struct joining *joining, const struct gs_path *pattern, const struct gs_path *path) {
     struct gs_slice names[GS_PATH_DEPTH_MAX];
     const struct gs_path stored = gs_access_resolve(&joining->rules->schema, joining->aggregate, pattern, names);
-    bool matches = stored.depth >= path->depth;
-    for (uint32_t i = 0; i < path->depth && matches; i++) {
-        matches = gs_slice_compare(stored.names[i], path->names[i]) == 0;
-    }
-    return matches;
+    return gs_path_contains(path, &stored);
 }
 
 /* A player may be able to create many small collections, but not many that are large or that the schema names. */

@@ -13,6 +13,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/foreign.h"
 #include "node/core/state/private.h"
+#include "node/model/paths.h"
 
 #include <globalstate/json.h>
 
@@ -57,12 +58,7 @@ static bool is_field(const struct gs_conflict *conflict, const struct gs_conflic
 /* Then the path must be one that the event has changed. */
 static bool touches(const struct gs_delta *delta, const struct gs_path *path) {
     for (uint32_t i = 0; i < delta->count; i++) {
-        const struct gs_path *changed = &delta->changes[i].path;
-        bool same = changed->depth >= path->depth;
-        for (uint32_t j = 0; j < path->depth && same; j++) {
-            same = gs_slice_compare(changed->names[j], path->names[j]) == 0;
-        }
-        if (same) {
+        if (gs_path_contains(path, &delta->changes[i].path)) {
             return true;
         }
     }

@@ -1,24 +1,15 @@
 #include "node/core/volatile/repeatable.h"
 
 #include "node/model/op_properties.h"
+#include "node/model/paths.h"
 
 #include <globalstate/traits.h>
-
-/* True if one path is the other, or leads to it. */
-static bool paths_overlap(const struct gs_path *a, const struct gs_path *b) {
-    for (uint32_t i = 0; i < a->depth && i < b->depth; i++) {
-        if (gs_slice_compare(a->names[i], b->names[i]) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
 
 /* A named increment and a reset take effect only the first time. A retry would repeat an earlier operation that
  * overwrites the same field, and then omit them. */
 static bool follows_overwrite(const struct gs_op *ops, uint32_t index) {
     for (uint32_t i = 0; i < index; i++) {
-        if (gs_op_has(ops[i].kind, GS_OPS_OVERWRITES) && paths_overlap(&ops[i].path, &ops[index].path)) {
+        if (gs_op_has(ops[i].kind, GS_OPS_OVERWRITES) && gs_paths_overlap(&ops[i].path, &ops[index].path)) {
             return true;
         }
     }

@@ -9,6 +9,7 @@
 #include "node/core/write/prepare.h"
 #include "node/core/write/private.h"
 #include "node/model/op_properties.h"
+#include "node/model/paths.h"
 
 #include <globalstate/rights.h>
 
@@ -107,19 +108,9 @@ void gs_spend_dropped_ops(const struct gs_core *core, const struct gs_write_chan
     *ret_count = spending.count;
 }
 
-/* True if one of the paths leads to what the other one names, or below it. */
-static bool are_related(const struct gs_path *a, const struct gs_path *b) {
-    for (uint32_t i = 0; i < a->depth && i < b->depth; i++) {
-        if (gs_slice_compare(a->names[i], b->names[i]) != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool gs_spend_is_touched(const struct gs_op *ops, uint32_t count, const struct gs_path *path) {
     for (uint32_t i = 0; i < count; i++) {
-        if (ops[i].kind != GS_OP_EXPIRE && are_related(&ops[i].path, path)) {
+        if (ops[i].kind != GS_OP_EXPIRE && gs_paths_overlap(&ops[i].path, path)) {
             return true;
         }
     }

@@ -4,6 +4,7 @@
 #define GS_NODE_MODEL_COMMANDS_REPEAT_H
 
 #include "node/model/commands/write.h"
+#include "node/model/paths.h"
 
 /* A place in this node's list, and the event that must be there. */
 struct gs_lost_place {
@@ -63,8 +64,6 @@ void gs_repeat_compare_effects(struct gs_repeat *repeat, const struct gs_event_c
 /* Returns the event's change to the aggregate of `like`, or NULL. */
 const struct gs_event_change *gs_repeat_find_change(const struct gs_event *event, const struct gs_event_change *like);
 bool gs_repeat_is_predecessor(const struct gs_repeat *repeat, const gs_origin *origin, uint64_t seq);
-/* True if `inner` is `outer`, or is below it. */
-bool gs_path_contains(const struct gs_path *outer, const struct gs_path *inner);
 /* True if the change takes a field, an element, a member, a flag or a season away. */
 bool gs_change_removes(const struct gs_change *change);
 /* Returns a change of `delta` that `lost` would overwrite, or that removes something to which `lost` writes; or NULL.
