@@ -102,19 +102,12 @@ static int find_parent_type(const struct subject *subject, const struct gs_path 
     return parent->depth == 0 || gs_schema_find(&subject->rules->schema, &own) != NULL ? GS_TYPE_MAP : 0;
 }
 
-/* Empty unless the value is a string. */
-static struct gs_slice text_of(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_peek_kind(&reader) == GS_KIND_STR ? gs_read_str(&reader, SIZE_MAX) : (struct gs_slice){0};
-}
-
 /* The one member of a set or leaderboard that a client's operation changes; empty for any other operation. */
 static struct gs_slice member_of(const struct gs_op *op) {
     if (gs_op_names_member((int)op->kind)) {
         return op->member;
     }
-    return gs_op_has(op->kind, GS_OPS_NAMES_ELEMENT) ? text_of(op->value) : (struct gs_slice){0};
+    return gs_op_has(op->kind, GS_OPS_NAMES_ELEMENT) ? gs_item_text(op->value) : (struct gs_slice){0};
 }
 
 /* Matches `{me}` at `index`: a key in the operation's stored path, or its member if that path ends there. */
@@ -326,7 +319,7 @@ static bool removes_entry(struct removal *removal, const struct gs_path *path, i
         }
         const bool stays = j < new_count && gs_slice_compare(new[j], old[i]) == 0;
         j += stays;
-        found = !stays && (owner == OWNER_OTHER || names_other_player(removal, text_of(old[i])));
+        found = !stays && (owner == OWNER_OTHER || names_other_player(removal, gs_item_text(old[i])));
     }
     free(old);
     free(new);

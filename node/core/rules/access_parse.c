@@ -1,4 +1,5 @@
 /* Reads and validates the member `access` of a schema. */
+#include "node/base/items.h"
 #include "node/core/rules/access.h"
 
 #include "node/model/op_properties.h"
@@ -34,43 +35,20 @@ static void join(char ret_place[GS_PROBLEM_FIELD_MAX], const char *parent, struc
     gs_buffer_close(&text);
 }
 
-/* False if the value is missing or of another kind. */
-static bool open_value(struct gs_slice value, enum gs_kind kind, struct gs_reader *reader, uint32_t *ret_count) {
-    if (value.length == 0 || gs_value_kind(value) != kind) {
-        return false;
-    }
-    gs_reader_init(reader, value.bytes, value.length);
-    *ret_count = kind == GS_KIND_MAP ? gs_read_map(reader, UINT32_MAX) : gs_read_array(reader, UINT32_MAX);
-    return true;
-}
-
-/* The next element if it is a string; otherwise empty. */
-static struct gs_slice next_text(struct gs_reader *reader) {
-    if (gs_peek_kind(reader) == GS_KIND_STR) {
-        return gs_read_str(reader, SIZE_MAX);
-    }
-    (void)gs_skip_value(reader);
-    return (struct gs_slice){0};
-}
-
 /* An object that has no members other than `names`, which end with NULL. `listed` has them for the message. */
 static int check_members(struct gs_slice value, const char *place, const char *const *names, const char *listed,
                          const char *example, struct gs_problem *problem) {
-    struct gs_reader reader;
-    uint32_t count = 0;
-    if (!open_value(value, GS_KIND_MAP, &reader, &count)) {
+    if (gs_value_kind(value) != GS_KIND_MAP) {
         return gs_problem_set(problem, GS_EINVAL, place, "must be an object like %s", example);
     }
-    for (; count > 0; count--) {
-        const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        (void)gs_skip_value(&reader);
+    for (struct gs_items each = gs_items_of(value); gs_items_next(&each);) {
         const char *const *known = names;
-        while (*known != NULL && !gs_slice_is(name, *known)) {
+        while (*known != NULL && !gs_slice_is(each.name, *known)) {
             known++;
         }
         if (*known == NULL) {
             char member[GS_PROBLEM_FIELD_MAX];
-            join(member, place, name);
+            join(member, place, each.name);
             return gs_problem_set(problem, GS_EINVAL, member, "is unknown: the members are %s, as in %s", listed,
                                   example);
         }
@@ -102,9 +80,9 @@ static int parse_field(const struct parsing *parsing, struct gs_slice text, cons
 
 static int parse_list(const struct parsing *parsing, struct gs_slice value, const char *place,
                       struct gs_access_list *ret_list) {
-    struct gs_reader reader;
-    uint32_t count = 0;
-    if (!open_value(value, GS_KIND_ARRAY, &reader, &count)) {
+    struct gs_items each = gs_items_of(value);
+    const uint32_t count = each.left;
+    if (gs_value_kind(value) != GS_KIND_ARRAY) {
         return gs_problem_set(parsing->problem, GS_EINVAL, place, "must be an array of rules, like " LIST_EXAMPLE);
     }
     if (count > GS_ACCESS_RULES_MAX) {
@@ -113,8 +91,8 @@ static int parse_list(const struct parsing *parsing, struct gs_slice value, cons
     struct gs_path *fields = gs_arena_alloc(parsing->arena, (count + 1) * sizeof *fields);
     struct gs_access_list list = {.fields = fields};
     int error = 0;
-    for (uint32_t i = 0; i < count && error == 0; i++) {
-        const struct gs_slice rule = next_text(&reader);
+    for (uint32_t i = 0; error == 0 && gs_items_next(&each); i++) {
+        const struct gs_slice rule = gs_item_text(each.value);
         if (gs_slice_is(rule, "*")) {
             list.anybody = true;
         } else if (gs_slice_is(rule, "id")) {
@@ -148,14 +126,14 @@ static bool is_for_servers(struct gs_slice name) {
 }
 
 static int check_ops(struct gs_slice value, const char *place, struct gs_problem *problem) {
-    struct gs_reader reader;
-    uint32_t count = 0;
-    if (!open_value(value, GS_KIND_ARRAY, &reader, &count) || count == 0 || count > OPS_MAX) {
+    struct gs_items each = gs_items_of(value);
+    const uint32_t count = each.left;
+    if (gs_value_kind(value) != GS_KIND_ARRAY || count == 0 || count > OPS_MAX) {
         return gs_problem_set(problem, GS_EINVAL, place, "must list 1 to %d operations, like [\"set\",\"unset\"]",
                               OPS_MAX);
     }
-    for (uint32_t i = 0; i < count; i++) {
-        const struct gs_slice name = next_text(&reader);
+    for (uint32_t i = 0; gs_items_next(&each); i++) {
+        const struct gs_slice name = gs_item_text(each.value);
         char element[GS_PROBLEM_FIELD_MAX + 16];
         (void)snprintf(element, sizeof element, "%s/%u", place, (unsigned)i);
         if (!is_op(name)) {
@@ -190,9 +168,9 @@ static int parse_write(const struct parsing *parsing, struct gs_slice path, stru
 
 static int parse_writes(const struct parsing *parsing, struct gs_slice value, struct gs_access *access) {
     static const char place[] = "/access/write";
-    struct gs_reader reader;
-    uint32_t count = 0;
-    if (!open_value(value, GS_KIND_MAP, &reader, &count)) {
+    struct gs_items each = gs_items_of(value);
+    const uint32_t count = each.left;
+    if (!each.is_map) {
         return gs_problem_set(parsing->problem, GS_EINVAL, place,
                               "must be an object like {\"/settings\":" WRITE_EXAMPLE "}");
     }
@@ -201,9 +179,8 @@ static int parse_writes(const struct parsing *parsing, struct gs_slice value, st
     }
     struct gs_access_write *writes = gs_arena_alloc(parsing->arena, (count + 1) * sizeof *writes);
     int error = 0;
-    for (uint32_t i = 0; i < count && error == 0; i++) {
-        const struct gs_slice path = gs_read_str(&reader, SIZE_MAX);
-        error = parse_write(parsing, path, gs_skip_value(&reader), &writes[i]);
+    for (uint32_t i = 0; error == 0 && gs_items_next(&each); i++) {
+        error = parse_write(parsing, each.name, each.value, &writes[i]);
     }
     access->writes = writes;
     access->write_count = count;

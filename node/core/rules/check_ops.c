@@ -1,4 +1,5 @@
 #include "node/core/rules/check_ops.h"
+#include "node/base/items.h"
 
 #include <globalstate/attempts.h>
 #include <globalstate/json.h>
@@ -54,34 +55,28 @@ static void replace_updates(const struct gs_check_ops *ops, struct gs_delta *del
 }
 
 static void write_disguised(struct gs_slice update, bool is_bare, struct gs_buffer *out) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, update.bytes, update.length);
-    const uint32_t count = gs_read_map(&reader, UINT32_MAX);
-    gs_write_map(out, is_bare ? 2 : count);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        const struct gs_slice value = gs_skip_value(&reader);
-        const bool is_op = gs_slice_is(name, "op");
-        if (is_bare && !is_op && !gs_slice_is(name, "path")) {
+    struct gs_items each = gs_items_of(update);
+    gs_write_map(out, is_bare ? 2 : each.left);
+    while (gs_items_next(&each)) {
+        const bool is_op = gs_slice_is(each.name, "op");
+        if (is_bare && !is_op && !gs_slice_is(each.name, "path")) {
             continue;
         }
-        gs_write_str(out, name.bytes, name.length);
+        gs_write_str(out, each.name.bytes, each.name.length);
         if (is_op && !is_bare) {
             gs_write_str(out, unknown_name, strlen(unknown_name));
         } else {
-            gs_buffer_append(out, value.bytes, value.length);
+            gs_buffer_append(out, each.value.bytes, each.value.length);
         }
     }
 }
 
 static void disguise_updates(const struct gs_check_ops *ops, struct gs_slice *list) {
-    struct gs_reader reader;
+    struct gs_items each = gs_items_of(*list);
     struct gs_buffer out = {0};
-    gs_reader_init(&reader, list->bytes, list->length);
-    const uint32_t count = gs_read_array(&reader, UINT32_MAX);
-    gs_write_array(&out, count);
-    for (uint32_t i = 0; i < count; i++) {
-        const struct gs_slice op = gs_skip_value(&reader);
+    gs_write_array(&out, each.left);
+    while (gs_items_next(&each)) {
+        const struct gs_slice op = each.value;
         if (gs_slice_is(gs_map_text(op, "op"), "update")) {
             write_disguised(op, ops->listing == GS_UPDATE_BARE, &out);
         } else {

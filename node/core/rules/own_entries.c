@@ -1,6 +1,7 @@
 #include "node/core/rules/own_entries.h"
 
 #include "gossip/actor.h"
+#include "node/base/items.h"
 #include "node/core/rules/access.h"
 #include "node/model/actor.h"
 #include "node/model/op_properties.h"
@@ -42,9 +43,7 @@ static bool is_shared(const struct joining *joining, const struct gs_path *colle
 static bool is_own_member(const struct joining *joining, const struct gs_change *change) {
     struct gs_slice name = gs_change_type(change) == GS_TYPE_LEADERBOARD ? change->member : (struct gs_slice){0};
     if (gs_op_has(change->kind, GS_OPS_NAMES_ELEMENT) && gs_value_kind(change->value) == GS_KIND_STR) {
-        struct gs_reader reader;
-        gs_reader_init(&reader, change->value.bytes, change->value.length);
-        name = gs_read_str(&reader, SIZE_MAX);
+        name = gs_item_text(change->value);
     }
     return gs_player_has_name(&joining->player, name) && is_shared(joining, &change->path);
 }

@@ -1,5 +1,6 @@
 #include "node/core/rules/readers.h"
 
+#include "node/base/items.h"
 #include "node/core/replica.h"
 #include "node/core/rules/private.h"
 #include "node/core/state/cells.h"
@@ -126,16 +127,11 @@ static bool overlap(const struct gs_schema *schema, const struct gs_path *field,
 /* The one player whom a change of `field` can concern: a key of a map, or an element of a set. Empty if there is no
  * such player. */
 static struct gs_slice player_of(const struct gs_path *field, const struct gs_change *change) {
-    struct gs_reader reader;
     if (change->path.depth > field->depth) {
         return change->path.names[field->depth];
     }
-    const bool is_element = gs_op_has(change->kind, GS_OPS_NAMES_ELEMENT);
-    if (change->path.depth < field->depth || !is_element || gs_value_kind(change->value) != GS_KIND_STR) {
-        return (struct gs_slice){0};
-    }
-    gs_reader_init(&reader, change->value.bytes, change->value.length);
-    return gs_read_str(&reader, SIZE_MAX);
+    const bool is_element = change->path.depth == field->depth && gs_op_has(change->kind, GS_OPS_NAMES_ELEMENT);
+    return is_element ? gs_item_text(change->value) : (struct gs_slice){0};
 }
 
 /* A change that gives the field another type, or writes under another of its names, can hide all that it holds. Only

@@ -1,6 +1,7 @@
 #include "node/core/rules/rules.h"
 
 #include "gossip/volatile_message.h"
+#include "node/base/items.h"
 #include "node/base/local_memory.h"
 #include "node/core/index/indexes.h"
 #include "node/core/replica.h"
@@ -44,9 +45,7 @@ static int reject_unknown(struct gs_slice name, struct gs_problem *problem) {
 }
 
 static bool is_text(struct gs_slice value, const char *wanted) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_STR && gs_slice_is(gs_read_str(&reader, SIZE_MAX), wanted);
+    return gs_slice_is(gs_item_text(value), wanted);
 }
 
 /* Returns 0 unless the value is a whole number from 1 to `max`. */
@@ -59,9 +58,7 @@ static int read_lifetime(struct gs_slice value, uint32_t *ret_volatile_ttl_ms, s
     enum { TTL_MAX_S = GS_VOLATILE_TTL_MAX_MS / 1000 };
     struct gs_slice kind = gs_map_get(value, "kind");
     struct gs_slice ttl = gs_map_get(value, "ttlSeconds");
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    uint32_t members = gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&reader, UINT32_MAX) : 0;
+    const uint32_t members = gs_items_of(value).left;
     if (members == 1 && is_text(kind, "durable")) {
         return 0;
     }
@@ -92,13 +89,11 @@ static int read_home_follows(struct gs_slice value, struct gs_rules *rules, stru
 }
 
 static int read_check(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
     if (gs_value_kind(value) != GS_KIND_STR) {
         return gs_problem_set(problem, GS_EINVAL, "/check",
                               "must be a string: function check(before, after, event) … end");
     }
-    rules->check = gs_read_str(&reader, SIZE_MAX);
+    rules->check = gs_item_text(value);
     return rules->check.length > 0 ? 0
                                    : gs_problem_set(problem, GS_EINVAL, "/check", "must not be empty: omit it instead");
 }
@@ -112,9 +107,7 @@ static int read_violation_policy(struct gs_slice value, struct gs_rules *rules, 
 
 static int read_public(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
     struct gs_slice age = gs_map_get(value, "maxAgeSeconds");
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    uint32_t members = gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&reader, UINT32_MAX) : 0;
+    const uint32_t members = gs_items_of(value).left;
     if (members != 1 || age.length == 0) {
         return gs_problem_set(problem, GS_EINVAL, "/public", "must be {\"maxAgeSeconds\":5}");
     }
@@ -126,14 +119,8 @@ static int read_public(struct gs_slice value, struct gs_rules *rules, struct gs_
     return 0;
 }
 
-static bool is_true(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return value.length > 0 && gs_value_kind(value) == GS_KIND_BOOL && gs_read_bool(&reader);
-}
-
 static int read_personal(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
-    rules->personal = is_true(value);
+    rules->personal = gs_item_is_true(value);
     rules->is_unsealed = !rules->personal;
     return gs_value_kind(value) == GS_KIND_BOOL
                ? 0
@@ -141,8 +128,7 @@ static int read_personal(struct gs_slice value, struct gs_rules *rules, struct g
 }
 
 /* The member has no effect. Only a stored schema can say "prompt". */
-static int read_expiry(struct gs_slice value, struct gs_rules *rules, struct gs_problem *problem) {
-    (void)rules;
+static int read_expiry(struct gs_slice value, struct gs_problem *problem) {
     return is_text(value, "confirmed") || is_text(value, "prompt")
                ? 0
                : gs_problem_set(problem, GS_EINVAL, "/expiry", "must be \"confirmed\"");
@@ -172,7 +158,7 @@ int gs_rules_read(struct gs_slice document, struct gs_arena *arena, struct gs_ru
         if (gs_slice_is(name, "lifetime")) {
             error = read_lifetime(value, &rules.volatile_ttl_ms, problem);
         } else if (gs_slice_is(name, "expiry")) {
-            error = read_expiry(value, &rules, problem);
+            error = read_expiry(value, problem);
         } else if (gs_slice_is(name, "writes")) {
             error = read_writes(value, &rules, problem);
         } else if (gs_slice_is(name, "homeFollows")) {

@@ -1,4 +1,5 @@
 #include "node/core/write/counted.h"
+#include "node/base/items.h"
 #include "node/core/write/prepare.h"
 #include "node/model/op_properties.h"
 
@@ -19,9 +20,8 @@ static bool is_same(const struct gs_op *op, const struct gs_change *change, uint
     if (!same || change->kind != GS_OP_GRANT_ONCE) {
         return same;
     }
-    struct gs_reader reader; /* the schema's `initial` is a grant as well, whose name a client may also use */
-    gs_reader_init(&reader, op->value.bytes, op->value.length);
-    return gs_read_int(&reader) == gs_change_gain(change);
+    /* The schema's `initial` is a grant as well, whose name a client may also use. */
+    return gs_item_integer(op->value) == gs_change_gain(change);
 }
 
 void gs_counted_compare(uint32_t count, const struct gs_delta *delta, struct gs_arena *arena,

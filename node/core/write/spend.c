@@ -1,5 +1,6 @@
 #include "node/core/write/spend.h"
 #include "node/base/assertion.h"
+#include "node/base/items.h"
 #include "node/core/drain/drain.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/replica.h"
@@ -130,12 +131,10 @@ struct dropping {
 static bool follow_earlier(const struct dropping *dropping, const struct gs_path *path, int64_t *held) {
     for (uint32_t i = 0; i < dropping->index; i++) {
         const struct gs_op *op = &dropping->ops[i];
-        struct gs_reader reader;
         if (gs_op_has(op->kind, GS_OPS_KEEPS_RIGHTS) || gs_op_is_marker(op) || !gs_spend_is_touched(op, 1, path)) {
             continue;
         }
-        gs_reader_init(&reader, op->value.bytes, op->value.length);
-        if (op->kind != GS_OP_INCREMENT || __builtin_add_overflow(*held, gs_read_int(&reader), held)) {
+        if (op->kind != GS_OP_INCREMENT || __builtin_add_overflow(*held, gs_item_integer(op->value), held)) {
             return false;
         }
     }
