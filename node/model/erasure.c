@@ -1,4 +1,5 @@
 #include "node/model/erasure.h"
+#include "node/model/arena_take.h"
 #include "node/model/internal_types.h"
 
 #include <globalstate/codec.h>
@@ -45,9 +46,7 @@ static struct gs_slice encode(const struct gs_erasure_record *erasure, struct gs
     write_text("id", erasure->id, &out);
     write_text("reason", erasure->reason, &out);
     write_text("type", erasure->type, &out);
-    struct gs_slice value = gs_slice_make(gs_arena_copy(arena, out.bytes, out.length), out.length);
-    gs_buffer_close(&out);
-    return value;
+    return gs_arena_take(arena, &out);
 }
 
 void gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *arena, struct gs_write *ret_write) {

@@ -4,6 +4,7 @@
 #include "node/core/actions/cost.h"
 #include "node/core/actions/times.h"
 #include "node/core/origins/merged.h"
+#include "node/model/arena_take.h"
 #include "node/model/entries_query.h"
 
 #include <globalstate/json.h>
@@ -18,8 +19,7 @@ static int read_text(struct gs_slice value, struct gs_arena *arena, struct gs_sl
     if (gs_value_kind(value) == GS_KIND_INT) {
         struct gs_buffer digits = {0};
         gs_json_write(value, &digits);
-        *ret_text = gs_slice_make(gs_arena_copy(arena, digits.bytes, digits.length), digits.length);
-        gs_buffer_close(&digits);
+        *ret_text = gs_arena_take(arena, &digits);
         return 0;
     }
     gs_reader_init(&reader, value.bytes, value.length);

@@ -7,19 +7,13 @@
 #include "node/core/origins/merged.h"
 #include "node/core/replica.h"
 #include "node/core/write/prepare.h"
+#include "node/model/arena_take.h"
 #include "node/model/render/event_changes.h"
 
 #include <stdio.h>
 #include <string.h>
 
 enum { RECORDED_VALUES_MAX = 16384 /* in the event's data, which the core has to validate and hash */ };
-
-/* Copies the buffer's contents to the arena, and closes the buffer. */
-static void move_to_arena(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_bytes) {
-    const void *copy = gs_arena_copy(arena, buffer->bytes, buffer->length);
-    *ret_bytes = gs_slice_make(copy, buffer->length);
-    gs_buffer_close(buffer);
-}
 
 static void write_key(struct gs_buffer *out, const char *key) {
     gs_write_str(out, key, strlen(key));
@@ -66,7 +60,7 @@ static int record_call(const struct gs_action_run *run, struct gs_slice args, st
         write_key(&map, "revision");
         gs_write_str(&map, call->revision.bytes, call->revision.length);
     }
-    move_to_arena(&map, run->arena, &call->write.detached);
+    call->write.detached = gs_arena_take(run->arena, &map);
     struct gs_reader reader;
     gs_reader_init(&reader, call->write.detached.bytes, call->write.detached.length);
     reader.nodes_left = RECORDED_VALUES_MAX;
@@ -130,7 +124,7 @@ int gs_action_produce_write(struct gs_action_run *run, struct gs_slice args, str
 static void render_changes(const struct gs_action_run *run, const struct gs_event *event) {
     struct gs_buffer json = {0};
     gs_render_event_changes(gs_merged_list(run->core), event, &json);
-    move_to_arena(&json, run->arena, &run->call->changes_json);
+    run->call->changes_json = gs_arena_take(run->arena, &json);
 }
 
 int gs_action_preview_write(const struct gs_action_run *run, struct gs_write_result *result) {

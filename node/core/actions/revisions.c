@@ -8,6 +8,7 @@
 #include "node/core/rules/rules.h"
 #include "node/core/show/erased_subjects.h"
 #include "node/model/actor.h"
+#include "node/model/arena_take.h"
 
 #include <globalstate/whole.h>
 
@@ -97,9 +98,7 @@ static int read_value(struct gs_core *core, struct gs_command *command) {
     } else {
         write_history(core, &value);
     }
-    const void *copy = gs_arena_copy(&command->arena, value.bytes, value.length);
-    command->result.backend.value = gs_slice_make(copy, value.length);
-    gs_buffer_close(&value);
+    command->result.backend.value = gs_arena_take(&command->arena, &value);
     if (error == GS_ENOTFOUND && request->query == GS_BACKEND_PART) {
         (void)gs_problem_set(&command->problem, error, NULL, "there is no part %.*s", (int)request->name.length,
                              (const char *)request->name.bytes);

@@ -1,5 +1,6 @@
 #include "node/core/rules/check_ops.h"
 #include "node/base/items.h"
+#include "node/model/arena_take.h"
 
 #include <globalstate/attempts.h>
 #include <globalstate/json.h>
@@ -8,13 +9,6 @@
 
 /* It has the length of "update", and the same position among the sorted names of operations. */
 static const char unknown_name[] = "uodate";
-
-/* Copies the buffer's contents to the arena, and closes the buffer. */
-static void move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
-    const void *copy = gs_arena_copy(arena, value->bytes, value->length);
-    *ret_value = gs_slice_make(copy, value->length);
-    gs_buffer_close(value);
-}
 
 /* Parses the JSON into the arena, and closes its buffer. */
 static int parse(struct gs_buffer *json, struct gs_arena *arena, struct gs_slice *ret_ops) {
@@ -26,7 +20,7 @@ static int parse(struct gs_buffer *json, struct gs_arena *arena, struct gs_slice
         gs_buffer_close(&ops);
         return error;
     }
-    move_to_arena(&ops, arena, ret_ops);
+    *ret_ops = gs_arena_take(arena, &ops);
     return 0;
 }
 
@@ -46,7 +40,7 @@ static void replace_updates(const struct gs_check_ops *ops, struct gs_delta *del
             change.keep = declared != NULL ? declared->keep : 0;
             gs_write_array(&values, 1);
             gs_buffer_append(&values, change.value.bytes, change.value.length);
-            move_to_arena(&values, ops->arena, &change.value);
+            change.value = gs_arena_take(ops->arena, &values);
         }
         changes[count++] = change;
     }
@@ -83,7 +77,7 @@ static void disguise_updates(const struct gs_check_ops *ops, struct gs_slice *li
             gs_buffer_append(&out, op.bytes, op.length);
         }
     }
-    move_to_arena(&out, ops->arena, list);
+    *list = gs_arena_take(ops->arena, &out);
 }
 
 int gs_check_ops_list(void *context, struct gs_slice *ret_ops) {

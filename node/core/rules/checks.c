@@ -7,6 +7,7 @@
 #include "node/core/rules/check_ops.h"
 #include "node/core/rules/private.h"
 #include "node/core/write/prepare.h"
+#include "node/model/arena_take.h"
 #include "node/model/command.h"
 #include "node/script/script.h"
 
@@ -60,13 +61,6 @@ int gs_check_try(struct gs_core *core, struct gs_slice text, struct gs_problem *
     return error;
 }
 
-/* Copies the buffer's contents to the arena, and closes the buffer. */
-static void move_to_arena(struct gs_buffer *value, struct gs_arena *arena, struct gs_slice *ret_value) {
-    const void *copy = gs_arena_copy(arena, value->bytes, value->length);
-    *ret_value = gs_slice_make(copy, value->length);
-    gs_buffer_close(value);
-}
-
 static int field(const struct looking *looking, const struct gs_path *path, struct gs_buffer *out) {
     struct gs_path stored = *path;
     gs_schema_resolve_path(looking->schema, looking->aggregate, looking->arena, &stored);
@@ -84,7 +78,7 @@ static int find(void *context, const struct gs_path *path, struct gs_script_foun
     int error = type < 0 ? type : 0;
     if (error == 0 && found.kind == GS_SCRIPT_VALUE) {
         type = field(looking, path, &value);
-        move_to_arena(&value, looking->arena, &found.value);
+        found.value = gs_arena_take(looking->arena, &value);
     }
     *ret_found = found;
     return type < 0 ? type : error;
@@ -122,30 +116,25 @@ static int list_names(void *context, const struct gs_path *path, struct gs_slice
     } else {
         gs_aggregate_names(looking->aggregate, &stored, &names);
     }
-    move_to_arena(&names, looking->arena, ret_names);
+    *ret_names = gs_arena_take(looking->arena, &names);
     return 0;
 }
 
 static struct gs_slice text_value(struct gs_slice text, struct gs_arena *arena) {
     struct gs_buffer value = {0};
-    struct gs_slice kept = {0};
     gs_write_str(&value, text.bytes, text.length);
-    move_to_arena(&value, arena, &kept);
-    return kept;
+    return gs_arena_take(arena, &value);
 }
 
 static struct gs_slice time_value(gs_hlc clock, struct gs_arena *arena) {
     struct gs_buffer value = {0};
-    struct gs_slice kept = {0};
     gs_write_uint(&value, gs_hlc_ms(clock));
-    move_to_arena(&value, arena, &kept);
-    return kept;
+    return gs_arena_take(arena, &value);
 }
 
-/* Sets `*ret_left` to false if the change deletes the aggregate or removes all its fields. */
-static void is_left(const struct gs_check_case *check_case, struct looking *after, bool *ret_left) {
+/* Returns false if the change deletes the aggregate or removes all its fields. */
+static bool is_left(const struct gs_check_case *check_case, struct looking *after) {
     bool takes_all = false;
-    *ret_left = !check_case->deletes;
     for (uint32_t i = 0; i < check_case->delta->count && !check_case->deletes; i++) {
         const struct gs_change *change = &check_case->delta->changes[i];
         takes_all = takes_all || (change->kind == GS_OP_UNSET && change->path.depth == 0);
@@ -153,8 +142,9 @@ static void is_left(const struct gs_check_case *check_case, struct looking *afte
     if (takes_all) {
         struct gs_slice names = {0};
         list_names(after, &(struct gs_path){0}, &names);
-        *ret_left = names.length > 1; /* an empty array is one byte */
+        return names.length > 1; /* an empty array is one byte */
     }
+    return !check_case->deletes;
 }
 
 static void add(struct gs_violations *violations, struct gs_slice text) {
@@ -256,7 +246,6 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
     struct gs_check_ops ops = {
         .delta = check_case->delta, .schema = check_case->schema, .merges = check_case->merges, .arena = arena};
     struct gs_script_result verdict = {0};
-    bool left = true;
     const struct gs_script_event event = {
         .actor = text_value(check_case->actor, arena),
         .event_type = text_value(check_case->event_type, arena),
@@ -268,7 +257,7 @@ static int run(const struct gs_script_calls *calls, const struct gs_script *scri
         .context = &ops,
         .ops = gs_check_ops_list,
         .attempts = gs_delta_has_attempts(check_case->delta) ? gs_check_ops_list_attempts : NULL};
-    is_left(check_case, &after, &left);
+    const bool left = is_left(check_case, &after);
     const struct invocation invocation = {.calls = calls,
                                           .script = script,
                                           .before = gs_aggregate_exists(check_case->aggregate) ? &sources[0] : NULL,

@@ -10,6 +10,7 @@
 #include "node/core/rules/readers.h"
 #include "node/core/rules/schema_split.h"
 #include "node/core/state/cells.h"
+#include "node/model/arena_take.h"
 #include "node/model/command.h"
 #include "node/script/script.h"
 
@@ -218,24 +219,21 @@ static void free_page(struct gs_core *core, struct page *page) {
 }
 
 /* The document that the aggregate has, in the arena; empty if there is none. */
-static void copy_document(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_slice *ret_document) {
+static struct gs_slice copy_document(const struct gs_aggregate *aggregate, struct gs_arena *arena) {
     const struct gs_slice names[2] = {gs_slice_make("schema", 6), gs_slice_make("index", 5)};
     struct gs_buffer value = {0};
     struct gs_buffer index = {0};
     struct gs_buffer document = {0};
     struct gs_reader reader;
-    *ret_document = (struct gs_slice){0};
     (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &names[0]}, &value);
     (void)gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &names[1]}, &index);
     gs_reader_init(&reader, value.bytes, value.length);
     if (value.length > 0 && gs_read_array(&reader, 1) == 1) {
         gs_schema_join(gs_read_value(&reader), gs_slice_make(index.bytes, index.length), &document);
     }
-    const void *copy = gs_arena_copy(arena, document.bytes, document.length);
-    *ret_document = gs_slice_make(copy, document.length);
     gs_buffer_close(&value);
     gs_buffer_close(&index);
-    gs_buffer_close(&document);
+    return gs_arena_take(arena, &document);
 }
 
 static void inherit_names(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *rules) {
@@ -244,9 +242,7 @@ static void inherit_names(const struct gs_aggregate *aggregate, struct gs_arena 
     if (gs_aggregate_field(aggregate, &(struct gs_path){.depth = 1, .names = &name}, &links) == 0) {
         return;
     }
-    const void *copy = gs_arena_copy(arena, links.bytes, links.length);
-    gs_schema_inherit(&rules->schema, gs_slice_make(copy, links.length), arena);
-    gs_buffer_close(&links);
+    gs_schema_inherit(&rules->schema, gs_arena_take(arena, &links), arena);
 }
 
 int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct gs_rules *ret_rules,
@@ -260,9 +256,8 @@ int gs_rules_read_stored(struct gs_slice state, struct gs_arena *arena, struct g
 
 void gs_rules_load(const struct gs_aggregate *aggregate, struct gs_arena *arena, struct gs_rules *ret_rules,
                    bool *ret_readable) {
-    struct gs_slice document = {0};
+    const struct gs_slice document = copy_document(aggregate, arena);
     struct gs_problem problem;
-    copy_document(aggregate, arena, &document);
     *ret_readable = document.length > 0 && gs_rules_read(document, arena, ret_rules, &problem) == 0;
     if (*ret_readable) {
         inherit_names(aggregate, arena, ret_rules);

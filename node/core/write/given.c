@@ -1,6 +1,8 @@
 /* A document that leaves out a field with an initial value keeps it. The same document then creates an aggregate, and
  * changes nothing when it is sent again. */
+#include "node/base/items.h"
 #include "node/core/write/prepare.h"
+#include "node/model/arena_take.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/schema.h>
@@ -37,17 +39,12 @@ static void add_op(struct keeping *keeping, const struct gs_op *op);
 /* Adds an unset of each field of the map that `unset` names. */
 static void unset_each(struct keeping *keeping, const struct gs_op *unset) {
     struct gs_buffer list = {0};
-    struct gs_reader reader;
     gs_aggregate_names(keeping->seen, &unset->path, &list);
-    const void *copy = gs_arena_copy(keeping->arena, list.bytes, list.length);
-    gs_reader_init(&reader, copy, list.length);
-    reader.nodes_left = UINT32_MAX;
-    gs_buffer_close(&list);
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
+    for (struct gs_items each = gs_items_of(gs_arena_take(keeping->arena, &list)); gs_items_next(&each);) {
         struct gs_op op = *unset;
         struct gs_slice *names = gs_arena_alloc(keeping->arena, (unset->path.depth + 1) * sizeof *names);
         memcpy(names, unset->path.names, unset->path.depth * sizeof *names);
-        names[op.path.depth++] = gs_read_str(&reader, SIZE_MAX);
+        names[op.path.depth++] = gs_item_text(each.value);
         op.path.names = names;
         add_op(keeping, &op);
     }

@@ -9,6 +9,7 @@
 #include "node/core/write/ops_preview.h"
 #include "node/core/write/prepare.h"
 #include "node/core/write/private.h"
+#include "node/model/arena_take.h"
 #include "node/model/op_properties.h"
 #include "node/model/paths.h"
 
@@ -41,10 +42,7 @@ static void add(struct spending *spending, const struct gs_op *op) {
 struct gs_slice gs_spend_encode_amount(struct gs_arena *arena, int64_t amount) {
     struct gs_buffer number = {0};
     gs_write_int(&number, amount);
-    const void *bytes = gs_arena_copy(arena, number.bytes, number.length);
-    const struct gs_slice value = gs_slice_make(bytes, number.length);
-    gs_buffer_close(&number);
-    return value;
+    return gs_arena_take(arena, &number);
 }
 
 static void spend(struct spending *spending, const struct gs_rights *rights, int64_t held) {
