@@ -128,3 +128,11 @@ int gs_command_abandon_error(const struct gs_command *command, int cause) {
                ? GS_EUNCERTAIN
                : cause;
 }
+
+int gs_write_fail(struct gs_write_result *result, int error) {
+    result->error = error;
+    if (result->problem.code == 0) {
+        gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));
+    }
+    return error;
+}

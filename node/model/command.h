@@ -159,5 +159,7 @@ void gs_command_free(struct gs_command *command);
  * been executed, by this command or by one that it retries, because they may still be stored. Otherwise it is
  * `cause`. */
 int gs_command_abandon_error(const struct gs_command *command, int cause);
+/* Stores and returns the error. A result without a problem gets the standard message of the error. */
+int gs_write_fail(struct gs_write_result *result, int error);
 
 #endif

@@ -1,4 +1,5 @@
 #include "node/model/erasure.h"
+#include "node/base/items.h"
 #include "node/model/arena_take.h"
 #include "node/model/internal_types.h"
 
@@ -8,10 +9,6 @@
 #include <string.h>
 
 enum { MEMBERS = 5 };
-
-static struct gs_slice slice_of(const char *text) {
-    return gs_slice_make(text, strlen(text));
-}
 
 bool gs_erasure_is_forbidden(struct gs_slice type) {
     return gs_name_is_reserved(type);
@@ -57,16 +54,16 @@ void gs_erasure_write(const struct gs_erasure_record *erasure, struct gs_arena *
         char id[GS_ERASURE_ID_SIZE];
     } *parts = gs_arena_alloc(arena, sizeof *parts);
     struct gs_slice value = encode(erasure, arena);
-    parts->member = slice_of(erasure->is_repeated ? GS_ERASURE_REPEATED_MEMBER : GS_ERASURE_MEMBER);
+    parts->member = gs_characters_of(erasure->is_repeated ? GS_ERASURE_REPEATED_MEMBER : GS_ERASURE_MEMBER);
     parts->op = (struct gs_op){.kind = GS_OP_SET, .path = {.depth = 1, .names = &parts->member}, .value = value};
     parts->changes[0] =
         (struct gs_write_change){.aggregate_type = erasure->type, .aggregate_id = erasure->id, .kind = GS_WRITE_ERASE};
-    parts->changes[1] = (struct gs_write_change){.aggregate_type = slice_of(GS_ERASURE_TYPE),
+    parts->changes[1] = (struct gs_write_change){.aggregate_type = gs_characters_of(GS_ERASURE_TYPE),
                                                  .aggregate_id = gs_erasure_id(erasure->type, erasure->id, parts->id),
                                                  .kind = GS_WRITE_OPS,
                                                  .ops = &parts->op,
                                                  .op_count = 1};
-    *ret_write = (struct gs_write){.event_type = slice_of(GS_ERASE_EVENT_TYPE),
+    *ret_write = (struct gs_write){.event_type = gs_characters_of(GS_ERASE_EVENT_TYPE),
                                    .actor = erasure->by,
                                    .internal = true,
                                    .undivided = true,

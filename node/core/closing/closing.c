@@ -8,6 +8,7 @@
 #include "node/core/forks/fork_decision.h"
 #include "node/core/log/base.h"
 #include "node/core/origins/registry.h"
+#include "node/core/peers/joining.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
 
@@ -132,13 +133,7 @@ bool gs_closing_is_retired(const struct gs_core *core, const gs_public_key *key)
 
 bool gs_closing_is_succeeded(const struct gs_core *core, const gs_public_key *key) {
     const struct gs_trust_entry *successor = gs_trust_find_successor(core->config.trust, key);
-    for (uint32_t i = 0; successor != NULL && i < core->origins.count; i++) {
-        if (memcmp(&core->origins.list[i]->key, &successor->key, sizeof successor->key) == 0 &&
-            gs_vector_seq(&core->origins.applied, &core->origins.list[i]->origin) > 0) {
-            return true;
-        }
-    }
-    return false;
+    return successor != NULL && gs_joining_has_written(core, &successor->key);
 }
 
 bool gs_closing_is_ended(const struct gs_core *core, const gs_public_key *key) {
@@ -168,10 +163,10 @@ bool gs_closing_is_over(const struct gs_core *core, const gs_public_key *key) {
     return over;
 }
 
-bool gs_closing_has_retirement(const struct gs_core *core, const struct gs_peer_state *peer, const gs_public_key *key) {
+bool gs_closing_has_retirement(const struct gs_core *core, const struct gs_vector *vector, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->closings->retired_count; i++) {
         const struct gs_retired *retired = &core->closings->retired[i];
-        if (memcmp(&retired->key, key, sizeof *key) == 0 && gs_vector_seq(&peer->told, &retired->by) >= retired->seq) {
+        if (memcmp(&retired->key, key, sizeof *key) == 0 && gs_vector_seq(vector, &retired->by) >= retired->seq) {
             return true;
         }
     }
@@ -185,10 +180,10 @@ bool gs_closing_ends_link(const struct gs_core *core, const struct gs_peer_state
     }
     if (gs_closing_is_over(core, own)) {
         /* Who decided it may have lost its disk since: then we are who can bring the decision back. */
-        return !gs_closing_is_retired(core, own) || gs_closing_has_retirement(core, peer, own);
+        return !gs_closing_is_retired(core, own) || gs_closing_has_retirement(core, &peer->told, own);
     }
     bool told =
-        core->mono_ms - peer->up_mono_ms >= TELL_RETIRED_MS || gs_closing_has_retirement(core, peer, &peer->key);
+        core->mono_ms - peer->up_mono_ms >= TELL_RETIRED_MS || gs_closing_has_retirement(core, &peer->told, &peer->key);
     /* Who still runs with a key that was rotated hears of it by the proposal, before all is closed. */
     told = told || !gs_closing_is_retired(core, &peer->key);
     return told && gs_closing_is_over(core, &peer->key);

@@ -101,8 +101,8 @@ bool gs_closing_is_succeeded(const struct gs_core *core, const gs_public_key *ke
 bool gs_closing_is_handed_on(const struct gs_core *core);
 /* True if the log has a decision that the key is retired. */
 bool gs_closing_is_retired(const struct gs_core *core, const gs_public_key *key);
-/* True if the peer has reported that it has the decision to retire the key. */
-bool gs_closing_has_retirement(const struct gs_core *core, const struct gs_peer_state *peer, const gs_public_key *key);
+/* True if the vector covers the decision to retire the key. */
+bool gs_closing_has_retirement(const struct gs_core *core, const struct gs_vector *vector, const gs_public_key *key);
 /* True if the key has ended and all that it ever wrote is closed. */
 bool gs_closing_is_over(const struct gs_core *core, const gs_public_key *key);
 /* True if a link is of no more use, since its peer's key, or ours, is over: once the peer knows that, or has had time

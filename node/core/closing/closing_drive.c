@@ -51,16 +51,6 @@ static int write_decision(struct gs_core *core, const gs_origin *of, const char 
     return error == GS_EBUSY || error == GS_EINVAL ? 0 : error; /* another time */
 }
 
-static const struct gs_proposal *find_own(const struct gs_core *core, const gs_origin *of) {
-    for (uint32_t i = 0; i < core->closings->proposal_count; i++) {
-        const struct gs_proposal *proposal = &core->closings->proposals[i];
-        if (gs_origin_equal(&proposal->of, of) && gs_origin_equal(&proposal->by, &core->origins.self->origin)) {
-            return proposal;
-        }
-    }
-    return NULL;
-}
-
 /* Every other member is linked, and tells of nothing of the origin beyond `seq`. One whose own disk was lost since it
  * voted may have taken more. */
 static bool nobody_has(const struct gs_core *core, const gs_origin *origin, uint64_t seq) {
@@ -91,9 +81,9 @@ static bool has_finished(const struct gs_core *core, const struct gs_origin_stat
     const uint64_t seq = gs_vector_seq(&core->origins.applied, &of->origin);
     const struct gs_member_entry *member = gs_members_find(core, &of->key);
     const struct gs_peer_state *link = gs_members_link(core, &of->key);
-    const bool has_stopped =
-        link != NULL ? gs_closing_has_retirement(core, link, &of->key) && gs_vector_seq(&link->told, &of->origin) <= seq
-                     : member != NULL && member->member.head.intent == GS_MEMBER_LEAVING;
+    const bool has_stopped = link != NULL ? gs_closing_has_retirement(core, &link->told, &of->key) &&
+                                                gs_vector_seq(&link->told, &of->origin) <= seq
+                                          : member != NULL && member->member.head.intent == GS_MEMBER_LEAVING;
     return (has_stopped || core->config.trust->count == 1) && !of->forked && nobody_has(core, &of->origin, seq);
 }
 
@@ -139,7 +129,7 @@ static int drive(struct gs_core *core, const struct gs_origin_state *of) {
         gs_closing_find(core, &of->origin) != NULL) {
         return 0;
     }
-    const struct gs_proposal *own = find_own(core, &of->origin);
+    const struct gs_proposal *own = gs_closing_find_proposal(core, &of->origin, &core->origins.self->origin);
     bool confirmed = gs_confirm_covers(core, of);
     if (own == NULL) {
         bool mine = gs_proof_may_propose(core, &here, core->origins.self, of);

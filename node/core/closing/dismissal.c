@@ -20,19 +20,7 @@ static bool has_key(const struct gs_core *core, const gs_origin *origin, const g
     return state != NULL && memcmp(&state->key, key, sizeof *key) == 0;
 }
 
-/* A dismissal cannot be taken back, so a crash of this node must not undo its reason. */
-static bool has_stored_retirement(const struct gs_core *core, const gs_public_key *key) {
-    for (uint32_t i = 0; i < core->closings->retired_count; i++) {
-        const struct gs_retired *retired = &core->closings->retired[i];
-        if (memcmp(&retired->key, key, sizeof *key) == 0 &&
-            gs_vector_seq(&core->log.stored, &retired->by) >= retired->seq) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The final events cannot be taken back either. */
+/* The final events cannot be taken back. */
 static bool has_stored_closings(const struct gs_core *core, const gs_public_key *key) {
     for (uint32_t i = 0; i < core->origins.applied.count; i++) {
         const struct gs_head *head = &core->origins.applied.heads[i];
@@ -48,7 +36,9 @@ static bool has_stored_closings(const struct gs_core *core, const gs_public_key 
 
 bool gs_dismissal_write(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
     const bool is_final = gs_closing_is_over(core, key) && has_stored_closings(core, key);
-    const bool has_ended = has_stored_retirement(core, key) || (is_final && gs_closing_is_succeeded(core, key));
+    /* A dismissal cannot be taken back, so a crash of this node must not undo its reason. */
+    const bool has_ended =
+        gs_closing_has_retirement(core, &core->log.stored, key) || (is_final && gs_closing_is_succeeded(core, key));
     if (!has_ended || core->mode.recovering || core->mode.retired) {
         return false;
     }

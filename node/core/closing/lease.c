@@ -47,11 +47,7 @@ uint64_t gs_peer_lease_period_ms(const struct gs_core *core) {
 }
 
 static bool has_three_members(const struct gs_core *core) {
-    uint32_t others = 0;
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        others += gs_stable_counts(core, &core->config.trust->entries[i]) ? 1 : 0;
-    }
-    return others >= 2;
+    return gs_members_count_others(core) >= 2;
 }
 
 /* A suspension needs the vote of a member that has not joined, so a fence would protect nothing until it does. A period

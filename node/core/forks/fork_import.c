@@ -3,6 +3,8 @@
  * under one made of its dot: so it counts once, however often it is tried. One batch at a time. What is refused stays,
  * is shown, and is tried again: rights may arrive. */
 #include "node/core/forks/fork_import.h"
+#include "gossip/bytes.h"
+#include "node/base/items.h"
 #include "node/core/closing/closing.h"
 #include "node/core/cold/cold.h"
 #include "node/core/drain/drain.h"
@@ -50,10 +52,6 @@ enum {
     WRITES_MAX = 256,
     LISTED_MAX = 256 /* batches in one tick, of which nothing is written */
 };
-
-static struct gs_slice slice_of(const struct gs_buffer *buffer) {
-    return gs_slice_make(buffer->bytes, buffer->length);
-}
 
 int gs_import_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_batch_head *ret_head,
                      struct gs_event **ret_events) {
@@ -378,9 +376,7 @@ static bool has_insert(const struct gs_event *event) {
 void gs_import_make_key(const struct gs_batch_head *head, uint64_t seq, struct gs_idempotency *ret_key) {
     uint8_t number[8];
     gs_hash hash;
-    for (int i = 0; i < 8; i++) {
-        number[i] = (uint8_t)(seq >> (56 - 8 * i));
-    }
+    gs_put_be(number, seq, 8);
     struct gs_buffer bytes = {0};
     gs_buffer_append(&bytes, head->hash.bytes, GS_HASH_SIZE);
     gs_buffer_append(&bytes, number, sizeof number);
@@ -489,8 +485,8 @@ static int make_command(struct gs_core *core, uint32_t first, bool again, struct
     const struct gs_import_item *begin = &import->items[first];
     struct gs_batch_head head;
     struct gs_event *events = NULL;
-    int error =
-        gs_import_decode(slice_of(&import->notes[begin->note].records[begin->record]), &command->arena, &head, &events);
+    int error = gs_import_decode(gs_contents_of(&import->notes[begin->note].records[begin->record]), &command->arena,
+                                 &head, &events);
     struct gs_write *writes = gs_arena_alloc(&command->arena, WRITES_MAX * sizeof *writes);
     if (error != 0) {
         return error;
@@ -637,7 +633,7 @@ void gs_import_strip(struct gs_core *core) {
         for (uint32_t j = 0; !note->finished && j < note->record_count; j++) {
             struct gs_buffer stripped = {0};
             bool changed = false;
-            gs_strip_with_subjects(core, slice_of(&note->records[j]), &stripped, &changed);
+            gs_strip_with_subjects(core, gs_contents_of(&note->records[j]), &stripped, &changed);
             gs_buffer_close(changed ? &note->records[j] : &stripped);
             note->records[j] = changed ? stripped : note->records[j];
             any = any || changed;

@@ -18,6 +18,7 @@
 #include "node/core/identity/private.h"
 #include "node/core/origins/stable.h"
 #include "node/core/peers/clocks.h"
+#include "node/core/peers/keepers.h"
 #include "node/core/peers/peer.h"
 #include "node/core/receive/causal.h"
 #include "node/core/receive/held.h"
@@ -181,14 +182,6 @@ int gs_start_holdings(struct gs_core *core, struct gs_peer_state *peer, const st
     return gs_start_consider(core, update);
 }
 
-static bool is_alone(const struct gs_core *core) {
-    bool is_alone = true;
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        is_alone = is_alone && !gs_stable_counts(core, &core->config.trust->entries[i]);
-    }
-    return is_alone;
-}
-
 /* The catch-up waits for the peers that may still connect, so this delays a start by at most one round trip. */
 static bool awaits_reachable_peer(const struct gs_core *core) {
     bool awaits = core->mode.catching_up && core->stats.catch_up.awaited_peers > 0;
@@ -201,7 +194,7 @@ static bool awaits_reachable_peer(const struct gs_core *core) {
 /* The new incarnation has begun; it takes writes when the events that the store has lost are back. */
 static int consider_lost(struct gs_core *core, struct gs_update *update) {
     bool back = gs_vector_seq(&core->origins.applied, &core->config.lost.origin) >= core->config.lost.seq;
-    if (!back && !is_alone(core) && core->mono_ms < core->start->deadline_mono_ms) {
+    if (!back && !gs_keepers_is_alone(core) && core->mono_ms < core->start->deadline_mono_ms) {
         return 0;
     }
     core->mode.waiting_for_peers = false;

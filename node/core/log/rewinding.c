@@ -3,6 +3,7 @@
 #include "node/core/log/private.h"
 #include "node/core/origins/registry.h"
 #include "node/core/origins/stable.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/peer.h"
 #include "node/core/replica.h"
 #include "node/core/state/cells.h"
@@ -20,23 +21,15 @@ enum {
     PERIODS = 3 /* in the time for which a type is retained */
 };
 
-static uint32_t count_other_members(const struct gs_core *core) {
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < core->config.trust->count; i++) {
-        count += gs_stable_counts(core, &core->config.trust->entries[i]) ? 1 : 0;
-    }
-    return count;
-}
-
 /* A suspension needs three members. */
 static bool limits_retention(const struct gs_core *core) {
     return core->config.retention != NULL && gs_retention_is_bounded(core->config.retention) &&
-           count_other_members(core) >= 2;
+           gs_members_count_others(core) >= 2;
 }
 
 /* Otherwise no suspension is possible, or the store can replay its whole log after one. */
 static bool is_needed(const struct gs_core *core) {
-    return gs_base_matters(core) && count_other_members(core) >= 2;
+    return gs_base_matters(core) && gs_members_count_others(core) >= 2;
 }
 
 /* No batch acknowledges an acknowledgment, so the peers' vectors count as well. */
@@ -116,7 +109,7 @@ void gs_rewinding_review(struct gs_core *core) {
         return;
     }
     rewinding->check_mono_ms = core->mono_ms + CHECK_INTERVALS * core->config.keep.interval_ms;
-    if (count_other_members(core) == 0) {
+    if (gs_members_count_others(core) == 0) {
         rewinding->is_isolated = false;
         return;
     }

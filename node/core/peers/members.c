@@ -1,7 +1,9 @@
 /* Member records: our own, and the newest of everybody else. */
 #include "node/core/peers/members.h"
+#include "node/base/items.h"
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
+#include "node/core/origins/stable.h"
 #include "node/core/peers/peer.h"
 #include "node/core/peers/private.h"
 #include "node/core/peers/relay.h"
@@ -19,10 +21,6 @@ enum {
     REFUTE_MS = 100,      /* our record is signed anew at most this often for those who ask */
     NOTE_BYTES_MAX = (GS_MEMBERS_MAX + 1) * (GS_MEMBER_BYTES_MAX + 3) + 8
 };
-
-struct gs_slice gs_members_record(const struct gs_buffer *record) {
-    return gs_slice_make(record->bytes, record->length);
-}
 
 /* A key that may be a member: trusted, not revoked, not ours. */
 static bool is_welcome(const struct gs_core *core, const gs_public_key *key) {
@@ -58,6 +56,14 @@ struct gs_peer_state *gs_members_link(const struct gs_core *core, const gs_publi
         }
     }
     return NULL;
+}
+
+uint32_t gs_members_count_others(const struct gs_core *core) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < core->config.trust->count; i++) {
+        count += gs_stable_counts(core, &core->config.trust->entries[i]) ? 1 : 0;
+    }
+    return count;
 }
 
 static void remove_at(struct gs_core *core, uint32_t place) {
@@ -181,7 +187,7 @@ static int refute(struct gs_core *core, struct gs_peer_state *peer, struct gs_sl
     members->number_seen = number > members->number_seen ? number : members->number_seen;
     int error = gs_members_renew(core, number);
     if (error == 0) {
-        tell(core, gs_members_record(&members->own_record), 0, false, update);
+        tell(core, gs_contents_of(&members->own_record), 0, false, update);
     }
     return error;
 }
@@ -264,7 +270,7 @@ static uint32_t list_known(const struct gs_core *core, struct gs_member_known kn
 /* Our own record, and the question for what we lack. */
 static void ask(struct gs_core *core, const struct gs_peer_state *peer, struct gs_update *update) {
     struct gs_member_known known[GS_MEMBERS_MAX + 1];
-    struct gs_slice own = gs_members_record(&core->members->own_record);
+    struct gs_slice own = gs_contents_of(&core->members->own_record);
     struct gs_buffer message = {0};
     uint32_t count = list_known(core, known);
     gs_message_write_members(&own, 1, known, count, &message);
@@ -295,11 +301,11 @@ static void answer(struct gs_core *core, const struct gs_peer_state *peer, const
     for (uint32_t i = 0; i < members->count; i++) {
         const struct gs_member_entry *entry = members->entries[i];
         if (entry->record.length > 0 && entry->member.head.number > number_in(asked, &entry->key)) {
-            records[count++] = gs_members_record(&entry->record);
+            records[count++] = gs_contents_of(&entry->record);
         }
     }
     if (members->own.head.number > number_in(asked, &members->own.head.key)) {
-        records[count++] = gs_members_record(&members->own_record);
+        records[count++] = gs_contents_of(&members->own_record);
     }
     if (count == 0) {
         return;
@@ -408,7 +414,7 @@ int gs_members_leave(struct gs_core *core, struct gs_update *update) {
     members->own.head.intent = GS_MEMBER_LEAVING;
     int error = sign_own(core, members->number_seen + 1);
     if (error == 0) {
-        tell(core, gs_members_record(&members->own_record), 0, true, update);
+        tell(core, gs_contents_of(&members->own_record), 0, true, update);
         write_note(core, update);
     }
     return error;

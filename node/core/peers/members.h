@@ -93,7 +93,6 @@ int gs_members_take(struct gs_core *core, struct gs_peer_state *peer, struct gs_
                     struct gs_update *update);
 /* Our own record with a greater number than `number`; unchanged if it has that already. */
 int gs_members_renew(struct gs_core *core, uint64_t number);
-struct gs_slice gs_members_record(const struct gs_buffer *record);
 /* The link of a key, or NULL. Requests use gs_relay_peer instead. */
 struct gs_peer_state *gs_members_link(const struct gs_core *core, const gs_public_key *key);
 
@@ -138,6 +137,8 @@ struct gs_slice gs_member_field(const struct gs_core *core, const gs_public_key 
 
 /* Returns the number of known members other than this node. */
 uint32_t gs_members_known_count(const struct gs_core *core);
+/* Counts the keys of the trust file for which gs_stable_counts is true. */
+uint32_t gs_members_count_others(const struct gs_core *core);
 /* Returns one of those members, in the order of their keys. */
 const struct gs_member_entry *gs_members_at(const struct gs_core *core, uint32_t index);
 /* Returns how unreliable this node's own failure detection is, from 0 to GS_DISTRESS_MAX. */

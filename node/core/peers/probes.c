@@ -6,6 +6,7 @@
  * the question on; one that can not, or gets no answer in time, says so (Lifeguard's nack): a helper that says nothing
  * at all makes us doubt ourselves. Helpers ask nobody but the member, so that no question goes round; members that are
  * only reachable over several others come to be known by what each of these has asked for itself. */
+#include "node/base/items.h"
 #include "node/base/rng.h"
 #include "node/core/exchange/update.h"
 #include "node/core/peers/members.h"
@@ -135,7 +136,7 @@ void gs_probes_step(struct gs_core *core, struct gs_update *update) {
 
 static void send_proof(gs_peer asker, uint64_t id, const struct gs_buffer *record, struct gs_update *update) {
     struct gs_buffer message = {0};
-    gs_message_write_probe_answer(id, gs_members_record(record), &message);
+    gs_message_write_probe_answer(id, gs_contents_of(record), &message);
     gs_update_send(update, asker, &message);
 }
 
@@ -270,7 +271,7 @@ int gs_probes_answered(struct gs_core *core, struct gs_peer_state *peer, const s
         return 0;
     }
     /* It may have come by another way first: then it is the very record that we have. */
-    bool ours = said->proof.length > 0 && gs_slice_compare(said->proof, gs_members_record(&entry->record)) == 0;
+    bool ours = said->proof.length > 0 && gs_slice_compare(said->proof, gs_contents_of(&entry->record)) == 0;
     if ((taken || ours) && memcmp(&head.key, &entry->key, sizeof head.key) == 0 && head.number > entry->round.number) {
         entry->round.open = false;
         gs_detector_vouched(core, entry, &peer->key);

@@ -1,6 +1,7 @@
 #include "node/core/show/books.h"
 
 #include "node/core/closing/closing.h"
+#include "node/core/peers/members.h"
 #include "node/core/replica.h"
 #include "node/core/show/report.h"
 #include "node/core/show/show.h"
@@ -61,15 +62,13 @@ static void write_head(const struct gs_core *core, const gs_public_key *key, str
 }
 
 static void write_last_seen(const struct gs_core *core, const gs_public_key *key, struct gs_buffer *out) {
-    for (uint32_t i = 0; i < core->peers.count; i++) {
-        const struct gs_peer_state *peer = &core->peers.list[i];
-        if (memcmp(&peer->key, key, sizeof *key) == 0) {
-            uint64_t ago = core->mono_ms - peer->heard_mono_ms;
-            gs_json_uint(out, "lastSeenMs", core->now_ms > ago ? core->now_ms - ago : 0);
-            return;
-        }
+    const struct gs_peer_state *peer = gs_members_link(core, key);
+    if (peer == NULL) {
+        gs_json_null(out, "lastSeenMs");
+        return;
     }
-    gs_json_null(out, "lastSeenMs");
+    uint64_t ago = core->mono_ms - peer->heard_mono_ms;
+    gs_json_uint(out, "lastSeenMs", core->now_ms > ago ? core->now_ms - ago : 0);
 }
 
 void gs_core_write_peers(const struct gs_core *core, struct gs_buffer *out) {

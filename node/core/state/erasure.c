@@ -60,12 +60,7 @@ bool gs_erasures_are_recorded(struct gs_core *core) {
 }
 
 bool gs_erasures_are_within(struct gs_core *core, const struct gs_vector *vector) {
-    const struct gs_vector *horizon = &core->erasures->horizon;
-    bool within = gs_erasures_are_recorded(core);
-    for (uint32_t i = 0; within && i < horizon->count; i++) {
-        within = horizon->heads[i].seq <= gs_vector_seq(vector, &horizon->heads[i].origin);
-    }
-    return within;
+    return gs_erasures_are_recorded(core) && gs_vector_covers(vector, &core->erasures->horizon);
 }
 
 int gs_erasure_admit(const struct gs_core *core, const struct gs_write *write, struct gs_problem *problem) {

@@ -51,22 +51,13 @@ void gs_expiry_start(struct gs_core *core) {
     core->expiries->acks.must_retract = true;
 }
 
-static bool has_applied(const struct gs_core *core, const struct gs_vector *vector) {
-    for (uint32_t i = 0; i < vector->count; i++) {
-        if (gs_vector_seq(&core->origins.applied, &vector->heads[i].origin) < vector->heads[i].seq) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool gs_expiry_awaits_peers(const struct gs_core *core) {
     if (core->mono_ms >= core->expiries->started_mono_ms + START_MS) {
         return false;
     }
     bool awaits = core->peers.count == 0 && gs_elsewhere_regions(core) > 1;
     for (uint32_t i = 0; i < core->peers.count && !awaits; i++) {
-        awaits = !core->peers.list[i].heard || !has_applied(core, &core->peers.list[i].told);
+        awaits = !core->peers.list[i].heard || !gs_vector_covers(&core->origins.applied, &core->peers.list[i].told);
     }
     return awaits;
 }

@@ -1,5 +1,6 @@
 #include "node/core/timers/tickets.h"
 
+#include "gossip/bytes.h"
 #include "node/core/replica.h"
 #include "node/core/state/expiry.h"
 #include "node/core/timers/attempt.h"
@@ -10,12 +11,6 @@
 
 #include <stdlib.h>
 
-static void put_number(uint64_t number, uint8_t *ret_bytes) {
-    for (int i = 0; i < 8; i++) {
-        ret_bytes[i] = (uint8_t)(number >> (56 - (8 * i)));
-    }
-}
-
 static struct gs_timer_ticket *of_cell(struct gs_table_entry *found, const struct gs_cell *cell) {
     struct gs_timer_ticket *ticket = (struct gs_timer_ticket *)found;
     return ticket != NULL && ticket->timer->cell == cell ? ticket : NULL;
@@ -24,16 +19,16 @@ static struct gs_timer_ticket *of_cell(struct gs_table_entry *found, const struc
 static struct gs_timer_ticket *first_of(const struct gs_core *core, const struct gs_cell *cell,
                                         struct gs_order_place *ret_place) {
     uint8_t prefix[8];
-    put_number((uintptr_t)cell, prefix);
+    gs_put_be(prefix, (uintptr_t)cell, 8);
     return of_cell(gs_order_from(&core->timers->tickets, gs_slice_make(prefix, sizeof prefix), ret_place), cell);
 }
 
 void gs_timer_ticket_take(struct gs_core *core, struct gs_timer_entry *entry) {
     if (entry->ticket == NULL) {
         struct gs_timer_ticket *ticket = calloc(1, sizeof *ticket);
-        put_number((uintptr_t)entry->cell, ticket->key);
-        put_number(entry->at_ms, ticket->key + 8);
-        put_number(core->timers->tickets_taken++, ticket->key + 16);
+        gs_put_be(ticket->key, (uintptr_t)entry->cell, 8);
+        gs_put_be(ticket->key + 8, entry->at_ms, 8);
+        gs_put_be(ticket->key + 16, core->timers->tickets_taken++, 8);
         ticket->entry.key = gs_slice_make(ticket->key, sizeof ticket->key);
         ticket->timer = entry;
         ticket->expected_mono_ms = core->mono_ms + GS_TIMER_EXPECTED_MS;

@@ -1,4 +1,5 @@
 /* Claims and releases turns, and makes a rollback wait until this region has the turns of all its aggregates. */
+#include "node/base/items.h"
 #include "node/core/cold/cold.h"
 #include "node/core/exchange/update.h"
 #include "node/core/home/home.h"
@@ -12,8 +13,6 @@
 #include "node/core/write/writers.h"
 #include "node/model/op_properties.h"
 
-#include <string.h>
-
 enum { POLL_MS = 20, RIVALS_MAX = GS_CORE_PEERS_MAX };
 
 /* The other regions whose fields a turn record has. */
@@ -22,10 +21,6 @@ struct rivals {
     struct gs_slice names[RIVALS_MAX];
     uint32_t count;
 };
-
-static struct gs_slice text(const char *string) {
-    return gs_slice_make(string, strlen(string));
-}
 
 /* True if the change would count twice if two regions wrote it. */
 static bool needs_turn(const struct gs_write_change *change) {
@@ -46,7 +41,7 @@ static struct gs_turn *find_turn(struct gs_core *core, const struct gs_write_cha
         return NULL;
     }
     gs_turn_id(change->aggregate_type, change->aggregate_id, added.id);
-    struct gs_turn *turn = gs_turns_find(core, text(added.id));
+    struct gs_turn *turn = gs_turns_find(core, gs_characters_of(added.id));
     if (turn == NULL && add && turns->count < GS_TURNS_MAX) {
         gs_array_reserve((void **)&turns->list, &turns->capacity, turns->count, sizeof *turns->list);
         turn = &turns->list[turns->count++];
@@ -57,7 +52,7 @@ static struct gs_turn *find_turn(struct gs_core *core, const struct gs_write_cha
 
 /* False if the record cannot be read now. The caller closes `ret_rivals->value` in any case. */
 static bool read_rivals(struct gs_core *core, const struct gs_turn *turn, struct rivals *ret_rivals) {
-    struct gs_cell *cell = gs_cell_find(core, text(GS_TURN_TYPE), text(turn->id));
+    struct gs_cell *cell = gs_cell_find(core, gs_characters_of(GS_TURN_TYPE), gs_characters_of(turn->id));
     struct gs_reader reader;
     *ret_rivals = (struct rivals){0};
     if (cell == NULL) {
@@ -107,12 +102,13 @@ static const char *find_blocker(struct gs_core *core, struct gs_turn *turn) {
 /* The errors of gs_write_own. */
 static int write_record(struct gs_core *core, const struct gs_turn *turn, struct gs_slice actor,
                         const struct gs_op *ops, uint32_t op_count) {
-    return gs_write_own_ops(core, "gs.rollback.turn", actor, text(GS_TURN_TYPE), text(turn->id), ops, op_count);
+    return gs_write_own_ops(core, "gs.rollback.turn", actor, gs_characters_of(GS_TURN_TYPE), gs_characters_of(turn->id),
+                            ops, op_count);
 }
 
 /* If the claim cannot be written now, the turn stays as it is. 0 or a failure of the core. */
 static int claim(struct gs_core *core, struct gs_turn *turn, struct gs_slice actor) {
-    const struct gs_slice region = text(core->origins.self->region);
+    const struct gs_slice region = gs_characters_of(core->origins.self->region);
     struct gs_op ops[RIVALS_MAX + 1];
     struct gs_buffer time = {0};
     struct rivals rivals;
@@ -137,7 +133,7 @@ static int claim(struct gs_core *core, struct gs_turn *turn, struct gs_slice act
 
 /* A release that cannot be written is not repeated: the next claim of any region removes the field. */
 static int release(struct gs_core *core, struct gs_turn *turn) {
-    const struct gs_slice region = text(core->origins.self->region);
+    const struct gs_slice region = gs_characters_of(core->origins.self->region);
     const struct gs_op op = {.kind = GS_OP_UNSET, .path = {.depth = 1, .names = &region}};
     const bool may_write = gs_writer_may(core, GS_WRITER_TURNS);
     int error = turn->seq != 0 && may_write ? write_record(core, turn, (struct gs_slice){0}, &op, 1) : 0;

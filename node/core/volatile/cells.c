@@ -1,3 +1,4 @@
+#include "node/core/state/cells.h"
 #include "gossip/identity.h"
 #include "gossip/volatile_message.h"
 #include "node/core/exchange/update.h"
@@ -18,16 +19,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, RECHECK_MS = 5000, SETTLE_MS = 30000 };
+enum { RECHECK_MS = 5000, SETTLE_MS = 30000 };
 
 const gs_origin gs_volatile_writer = {{0}};
-
-static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t ret_key[KEY_BYTES_MAX]) {
-    memcpy(ret_key, type.bytes, type.length);
-    ret_key[type.length] = '/';
-    memcpy(ret_key + type.length + 1, id.bytes, id.length);
-    return gs_slice_make(ret_key, type.length + 1 + id.length);
-}
 
 uint32_t gs_volatile_ttl_ms(const struct gs_core *core, struct gs_slice type) {
     const struct gs_rules *rules = gs_rules_find(core, type);
@@ -35,11 +29,11 @@ uint32_t gs_volatile_ttl_ms(const struct gs_core *core, struct gs_slice type) {
 }
 
 struct gs_volatile_cell *gs_volatile_find(const struct gs_core *core, struct gs_slice type, struct gs_slice id) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_CELL_KEY_MAX];
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
     }
-    return (struct gs_volatile_cell *)gs_table_find(&core->volatiles->cells, make_key(type, id, bytes));
+    return (struct gs_volatile_cell *)gs_table_find(&core->volatiles->cells, gs_cell_key(type, id, bytes));
 }
 
 static bool exists(const struct gs_volatile_cell *cell) {
@@ -108,7 +102,7 @@ static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slic
     uint32_t count = (uint32_t)all->cells.count;
     struct gs_volatile_cell *cell = calloc(1, sizeof *cell + type.length + 1 + id.length);
     gs_array_reserve((void **)&all->due, &all->due_capacity, count, sizeof(struct gs_volatile_cell *));
-    cell->entry.key = make_key(type, id, (uint8_t *)cell->name);
+    cell->entry.key = gs_cell_key(type, id, (uint8_t *)cell->name);
     cell->type = gs_slice_make(cell->name, type.length);
     cell->id = gs_slice_make(cell->name + type.length + 1, id.length);
     gs_table_insert(&all->cells, &cell->entry);
@@ -308,7 +302,7 @@ static void write_document(const struct gs_core *core, const struct gs_volatile_
 
 struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_volatile_cell *cell, struct gs_slice type,
                                  struct gs_slice id) {
-    uint8_t key[KEY_BYTES_MAX];
+    uint8_t key[GS_CELL_KEY_MAX];
     char etag[GS_ETAG_SIZE] = "";
     struct gs_buffer json = {0};
     struct gs_buffer tag = {0}; /* empty: `etag` */
@@ -328,7 +322,7 @@ struct gs_view *gs_volatile_view(const struct gs_core *core, const struct gs_vol
         }
     }
     struct gs_view *view =
-        gs_view_new(make_key(type, id, key), gs_slice_make(json.bytes, json.length),
+        gs_view_new(gs_cell_key(type, id, key), gs_slice_make(json.bytes, json.length),
                     aliases != 0 ? gs_slice_make(tag.bytes, tag.length) : gs_slice_make(etag, strlen(etag)));
     gs_buffer_close(&tag);
     gs_buffer_close(&json);

@@ -40,14 +40,6 @@ static void close_staging(struct staging *staging) {
     gs_arena_close(&staging->arena);
 }
 
-static int reject(struct gs_write_result *result, int error) {
-    result->error = error;
-    if (result->problem.code == 0) {
-        gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));
-    }
-    return error;
-}
-
 /* Finds the state to which the change applies, and the stamp that the write must exceed. */
 static struct gs_write_target find_target(const struct gs_core *core, const struct staging *staging,
                                           const struct gs_write_change *change, gs_hlc *ret_clock) {
@@ -200,7 +192,7 @@ static int stage(struct gs_core *core, struct staging *staging, const struct gs_
     result->unchanged = error == 0 && staging->count == before && write->change_count > 0;
     result->origin = core->origins.self->origin;
     result->clock = staging->count > before ? staging->items[staging->count - 1].state.clock : 0;
-    return error != 0 ? reject(result, error) : 0;
+    return error != 0 ? gs_write_fail(result, error) : 0;
 }
 
 /* True if there is room for all of it. Players leave a quarter of the capacity to servers. */
@@ -279,7 +271,7 @@ int gs_volatile_write(struct gs_core *core, struct gs_command *command, uint32_t
     int error = gs_access_admit_write(core, command, index);
     error = error != 0 ? error : stage(core, &staging, &command->request.write.writes[index], result);
     if (error == 0 && !has_room(core, command, &staging)) {
-        error = reject(result, GS_EOVERLOADED);
+        error = gs_write_fail(result, GS_EOVERLOADED);
     }
     if (error == 0) {
         put_all(core, command, &staging, update);
@@ -302,7 +294,7 @@ static int write_atomic(struct gs_core *core, struct gs_command *command, struct
                            : stage(core, &staging, &command->request.write.writes[i], &command->result.write.items[i]);
     }
     if (error == 0 && !has_room(core, command, &staging)) {
-        error = reject(&command->result.write.items[0], GS_EOVERLOADED);
+        error = gs_write_fail(&command->result.write.items[0], GS_EOVERLOADED);
     }
     if (error == 0) {
         put_all(core, command, &staging, update);

@@ -1,5 +1,6 @@
 #include "node/core/waits/confirmations.h"
 
+#include "gossip/bytes.h"
 #include "node/core/replica.h"
 #include "node/core/waits/private.h"
 
@@ -25,12 +26,6 @@ struct gs_confirmation {
 
 #define OWNER(entry, member) ((struct gs_confirmation *)((char *)(entry)-offsetof(struct gs_confirmation, member)))
 
-static void put_number(uint8_t ret_bytes[8], uint64_t number) {
-    for (int i = 0; i < 8; i++) {
-        ret_bytes[i] = (uint8_t)(number >> (56 - 8 * i));
-    }
-}
-
 static struct gs_confirmation *admit(struct gs_core *core, struct gs_command *command) {
     const size_t bytes = gs_command_write_bytes(command);
     const size_t most = (size_t)GS_CONFIRMATIONS_BYTES_MAX / 4 * (command->player.length > 0 ? 3 : 4);
@@ -43,8 +38,8 @@ static struct gs_confirmation *admit(struct gs_core *core, struct gs_command *co
                                        .command = command,
                                        .bytes = bytes,
                                        .need.regions = (uint8_t)command->request.write.stored_in};
-        put_number(it->need.number, ++core->waits->stored.last_number);
-        put_number(it->time.number, core->waits->stored.last_number);
+        gs_put_be(it->need.number, ++core->waits->stored.last_number, 8);
+        gs_put_be(it->time.number, core->waits->stored.last_number, 8);
     }
     return it;
 }
@@ -62,8 +57,8 @@ bool gs_confirmations_add(struct gs_core *core, struct gs_command *command, cons
     command->wait.confirmation = it;
     it->awaits_event = awaited != NULL;
     it->need.origin = awaited != NULL ? awaited->origin : (gs_origin){0};
-    put_number(it->need.seq, awaited != NULL ? awaited->seq : 0);
-    put_number(it->time.mono_ms, command->wait.deadline_mono_ms);
+    gs_put_be(it->need.seq, awaited != NULL ? awaited->seq : 0, 8);
+    gs_put_be(it->time.mono_ms, command->wait.deadline_mono_ms, 8);
     gs_order_insert(&all->by_time, &it->by_time);
     gs_order_insert(&all->by_need, &it->by_need);
     all->bytes += it->bytes;
@@ -100,7 +95,7 @@ void gs_confirmations_retry(struct gs_core *core, bool has_news,
         cursor = it->need;
         resume(core, take(core, it), update);
         if (it->command->wait.is_queued && it->awaits_event && memcmp(&cursor, &it->need, sizeof cursor) == 0) {
-            put_number(cursor.seq, UINT64_MAX);
+            gs_put_be(cursor.seq, UINT64_MAX, 8);
         }
     }
     while (gs_waits_count(core, GS_LINE_STORED) > 0 && (it = find_earliest(core)) != NULL &&

@@ -31,14 +31,6 @@
 /* How GS_EBOUND with `is_unreachable` is recorded. This error itself never is. */
 enum { REJECTED_AS_UNREACHABLE = GS_EHOME };
 
-static int fail_write(struct gs_write_result *result, int error) {
-    result->error = error;
-    if (result->problem.code == 0) {
-        gs_problem_set(&result->problem, error, "", "%s", gs_error_message(error));
-    }
-    return error;
-}
-
 /* Who is refused for what others wrote learns what is there, as the base of the next try. */
 static void tell_current(const struct gs_core *core, struct gs_command *command, const struct gs_write *write,
                          struct gs_write_result *result) {
@@ -151,7 +143,7 @@ static void refuse_again(struct gs_core *core, const struct gs_command *command,
     }
     gs_problem_set(&result->problem, error, "", "%s (replay of the earlier response to this request)",
                    gs_error_message(error));
-    fail_write(result, error);
+    gs_write_fail(result, error);
 }
 
 /* If an erasure has removed the hash of the first request, only the aggregates can show that this is another one. */
@@ -184,7 +176,7 @@ static void replay_write(struct gs_core *core, const struct gs_idempotency_entry
         (!no_event && !lacks_targets && known->version_count != write->change_count)) {
         gs_problem_set(&result->problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
-        fail_write(result, GS_EIDEMPOTENCY);
+        gs_write_fail(result, GS_EIDEMPOTENCY);
         return;
     }
     result->replayed = true;
@@ -415,7 +407,7 @@ static int carry_out_parts(struct gs_core *core, struct gs_command *command, uin
     if (error != GS_EBUSY && error != GS_ETOOBIG) {
         return error;
     }
-    fail_write(&command->result.write.items[index], error == GS_EBUSY ? GS_EOVERLOADED : error);
+    gs_write_fail(&command->result.write.items[index], error == GS_EBUSY ? GS_EOVERLOADED : error);
     return 0;
 }
 
@@ -468,7 +460,7 @@ int gs_write_carry_out(struct gs_core *core, struct gs_command *command, uint32_
     }
     if (error != 0) {
         tell_current(core, command, write, result);
-        fail_write(result, error == GS_EBUSY ? GS_EOVERLOADED : error);
+        gs_write_fail(result, error == GS_EBUSY ? GS_EOVERLOADED : error);
     }
     gs_arena_close(&arena);
     return fatal;
@@ -493,7 +485,7 @@ int gs_write_validate_batch(struct gs_core *core, struct gs_command *command) {
     if (known > 0) {
         gs_problem_set(&command->result.write.items[failed].problem, GS_EIDEMPOTENCY, "Idempotency-Key",
                        "the key was already used for a different request");
-        return fail_write(&command->result.write.items[failed], GS_EIDEMPOTENCY);
+        return gs_write_fail(&command->result.write.items[failed], GS_EIDEMPOTENCY);
     }
     struct gs_arena arena = {0};
     int error = gs_write_rehearse(core, command, &arena, &failed);
@@ -506,7 +498,7 @@ int gs_write_validate_batch(struct gs_core *core, struct gs_command *command) {
         error = GS_ETOOBIG;
     }
     if (error != 0) {
-        fail_write(&command->result.write.items[failed], error);
+        gs_write_fail(&command->result.write.items[failed], error);
     }
     return error;
 }
@@ -589,7 +581,7 @@ void gs_write_replay(struct gs_core *core, struct gs_command *command, int error
         if (known != NULL) {
             replay_write(core, known, write, command, &command->result.write.items[i], &command->progress.write.group);
         } else {
-            fail_write(&command->result.write.items[i], error);
+            gs_write_fail(&command->result.write.items[i], error);
         }
         wait_for_shown(core, write, &command->progress.write.group);
     }
