@@ -463,7 +463,6 @@ struct gs_core_stats {
     uint64_t commits;
     uint64_t requests_known;        /* now, idempotency keys that are remembered */
     uint64_t conflicts_known;       /* now, in the ledger */
-    uint64_t keep_behind;           /* now, changes that a start would have to replay at most */
     uint64_t conflicts;             /* recorded in the ledger, those of recovery included */
     uint64_t aggregates;            /* now */
     uint64_t aggregate_bytes;       /* now, of those in memory */

@@ -22,13 +22,6 @@ void gs_group_end_dry_run(struct gs_core *core, uint32_t count) {
     core->log.writer.count = count;
 }
 
-void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats) {
-    ret_stats->keep_behind = core->keep->behind_oldest != NULL
-                                 ? core->keep->changes - core->keep->behind_oldest->warm->behind_changes + 1
-                                 : 0;
-    ret_stats->keep_behind += gs_redo_count(core);
-}
-
 bool gs_keep_matches_manifest(const struct gs_core *core) {
     const struct gs_manifest_check *check = &core->keep->restored;
     return check->has_manifest && !core->keep->is_inherited && gs_manifest_check_end(check) == NULL;

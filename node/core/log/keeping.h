@@ -66,8 +66,6 @@ void gs_keep_done(struct gs_core *core, int error);
 uint64_t gs_keep_deadline(const struct gs_core *core);
 void gs_keep_close(struct gs_core *core);
 
-/* Sets the statistics of checkpoints. */
-void gs_keep_get_stats(const struct gs_core *core, struct gs_core_stats *ret_stats);
 /* Returns the log position of the checkpoint that was loaded at startup. */
 uint64_t gs_keep_restored_position(const struct gs_core *core);
 /* True if the checkpoint that was loaded at startup is this shard's own, has a manifest, and its rows match it. */

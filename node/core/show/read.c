@@ -52,9 +52,6 @@ static const struct gs_table_entry *publishable(struct gs_core *core, const stru
                                                 const struct gs_view *view) {
     if (view->is_volatile) {
         struct gs_volatile_cell *cell = gs_volatile_find(core, key->aggregate_type, key->aggregate_id);
-        if (cell != NULL) {
-            cell->published = true;
-        }
         return cell != NULL ? &cell->entry : NULL;
     }
     struct gs_cell *cell = gs_cell_find(core, key->aggregate_type, key->aggregate_id);

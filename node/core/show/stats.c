@@ -54,5 +54,4 @@ void gs_core_get_stats(const struct gs_core *core, struct gs_core_stats *ret_sta
     gs_members_count(core, ret_stats);
     gs_import_get_stats(core, ret_stats);
     ret_stats->requests_known = gs_idempotency_count(core);
-    gs_keep_get_stats(core, ret_stats);
 }

@@ -92,7 +92,6 @@ static void count_bytes(struct gs_volatile *all, struct gs_volatile_cell *cell) 
 /* Invalidates the view that request threads have cached. This is needed even without one, because it also notifies
  * listeners. */
 static void unpublish(struct gs_volatile_cell *cell, struct gs_update *update) {
-    cell->published = false;
     gs_update_publish(update, NULL, cell->entry.key);
     update->publishes[update->publish_count - 1].is_volatile = true;
 }
@@ -106,7 +105,6 @@ static struct gs_volatile_cell *add_cell(struct gs_volatile *all, struct gs_slic
     cell->type = gs_slice_make(cell->name, type.length);
     cell->id = gs_slice_make(cell->name + type.length + 1, id.length);
     gs_table_insert(&all->cells, &cell->entry);
-    cell->published = true; /* the published view says that the aggregate does not exist */
     cell->due_mono_ms = until_mono_ms;
     heap_sift_up(all, count, cell);
     become_newest(all, cell);

@@ -56,7 +56,6 @@ struct gs_volatile_cell {
     uint64_t until_mono_ms;         /* when the aggregate expires */
     uint64_t due_mono_ms;           /* when its expiry is checked next; at most `until_mono_ms` */
     uint32_t place;                 /* the aggregate's index in the expiry heap gs_volatile.due */
-    bool published;                 /* request threads may have cached the aggregate's rendered JSON */
     uint64_t from;                  /* the link by which the state came; 0: it was written here */
     uint64_t change;                /* the serial number of the last change, which orders the `older`/`newer` list */
     struct gs_volatile_cell *older, *newer;
