@@ -179,7 +179,6 @@ void gs_forks_log_read(struct gs_core *core, const struct gs_core_event *event, 
     }
     gs_buffer_close(&evidence);
     gs_forks_read(core, update);
-    return;
 }
 
 /* Takes over a proof: 0, also if it is known already; GS_EFORMAT, GS_ESIGNATURE, GS_EUNTRUSTED, GS_ENOMEM. */
