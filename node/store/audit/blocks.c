@@ -41,9 +41,7 @@ static const char *const texts[STATEMENTS] = {
 static_assert((int)STATEMENTS <= (int)GS_AUDIT_BLOCK_STATEMENTS, "each has its place");
 
 static int run(struct gs_audit_blocks *blocks, int which) {
-    int result = sqlite3_step(blocks->statements[which]);
-    (void)sqlite3_reset(blocks->statements[which]); /* repeats the error of the step */
-    return result == SQLITE_DONE ? SQLITE_OK : result;
+    return gs_sqlite_execute(blocks->statements[which], SQLITE_OK);
 }
 
 static int bind(struct gs_audit_blocks *blocks, int which, const int64_t *numbers, int count) {
@@ -196,11 +194,6 @@ int gs_audit_blocks_note(struct gs_audit_blocks *blocks, int64_t number, int64_t
     return SQLITE_OK;
 }
 
-static struct gs_slice column(sqlite3_stmt *statement, int index) {
-    const void *text = sqlite3_column_text(statement, index);
-    return gs_slice_make(text, (size_t)sqlite3_column_bytes(statement, index));
-}
-
 static int note_entries(struct gs_audit_blocks *blocks, int64_t from, int64_t end) {
     sqlite3_stmt *entries = blocks->statements[ENTRIES];
     int result = bind(blocks, ENTRIES, (const int64_t[]){from, end}, 2);
@@ -208,8 +201,8 @@ static int note_entries(struct gs_audit_blocks *blocks, int64_t from, int64_t en
     while (result == SQLITE_OK && noted == SQLITE_OK && (result = sqlite3_step(entries)) == SQLITE_ROW) {
         const struct gs_audit_entry entry = {.time_ms = (uint64_t)sqlite3_column_int64(entries, 1),
                                              .kind = (enum gs_audit_kind)(sqlite3_column_int(entries, 3) & 31),
-                                             .subject = column(entries, 4),
-                                             .target = column(entries, 5)};
+                                             .subject = gs_sqlite_text(entries, 4),
+                                             .target = gs_sqlite_text(entries, 5)};
         noted =
             gs_audit_blocks_note(blocks, sqlite3_column_int64(entries, 0), sqlite3_column_int64(entries, 2), &entry);
         result = SQLITE_OK;
@@ -276,29 +269,17 @@ int gs_audit_blocks_find(struct gs_audit_blocks *blocks, const struct gs_audit_q
 
 /* --- Opening and closing --- */
 
-static int read_number(sqlite3 *db, const char *sql, int64_t *ret_number) {
-    sqlite3_stmt *statement = NULL;
-    int result = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    if (result == SQLITE_ROW) {
-        *ret_number = sqlite3_column_int64(statement, 0);
-        result = SQLITE_OK;
-    }
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result;
-}
-
 int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db) {
     int64_t newest = 0;
     blocks->db = db;
     gs_audit_blocks_forget(blocks);
     int result = sqlite3_exec(db, schema, NULL, NULL, NULL);
-    for (int i = 0; result == SQLITE_OK && i < STATEMENTS; i++) {
-        result = sqlite3_prepare_v3(db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &blocks->statements[i], NULL);
-    }
-    result = result == SQLITE_OK ? read_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", &newest) : result;
-    result = result == SQLITE_OK ? read_number(db, "SELECT covered FROM audit_covered", &blocks->covered) : result;
-    result = result == SQLITE_OK ? read_number(db, "SELECT last FROM audit_covered", &blocks->last) : result;
+    result = result == SQLITE_OK ? gs_sqlite_prepare_all(db, texts, blocks->statements, STATEMENTS) : result;
+    result = result == SQLITE_OK ? gs_sqlite_query_number(db, "SELECT coalesce(max(number), 0) FROM audit_log", &newest)
+                                 : result;
+    result = result == SQLITE_OK ? gs_sqlite_query_number(db, "SELECT covered FROM audit_covered", &blocks->covered)
+                                 : result;
+    result = result == SQLITE_OK ? gs_sqlite_query_number(db, "SELECT last FROM audit_covered", &blocks->last) : result;
     blocks->inherited = (newest > blocks->last ? newest : blocks->last) / GS_AUDIT_BLOCK;
     if (newest > blocks->last) { /* A version without the block index wrote these entries. */
         blocks->covered = (newest / GS_AUDIT_BLOCK + 1) * GS_AUDIT_BLOCK;
@@ -307,7 +288,5 @@ int gs_audit_blocks_open(struct gs_audit_blocks *blocks, sqlite3 *db) {
 }
 
 void gs_audit_blocks_close(struct gs_audit_blocks *blocks) {
-    for (int i = 0; i < STATEMENTS; i++) {
-        (void)sqlite3_finalize(blocks->statements[i]); /* repeats the error of the last step */
-    }
+    gs_sqlite_finalize_all(blocks->statements, STATEMENTS);
 }

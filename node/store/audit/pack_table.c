@@ -68,7 +68,6 @@ int gs_audit_packs_write(struct gs_audit_packs *packs) {
 
 void gs_audit_packs_forget(struct gs_audit_packs *packs) {
     gs_buffer_close(&packs->newest.bytes);
-    packs->newest.bytes = (struct gs_buffer){0};
     packs->changed = false;
 }
 
@@ -237,15 +236,10 @@ int gs_audit_packs_find(struct gs_audit_packs *packs, const struct gs_audit_quer
 
 int gs_audit_packs_open(struct gs_audit_packs *packs, sqlite3 *db) {
     int result = sqlite3_exec(db, schema, NULL, NULL, NULL);
-    for (int i = 0; result == SQLITE_OK && i < STATEMENTS; i++) {
-        result = sqlite3_prepare_v3(db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &packs->statements[i], NULL);
-    }
-    return result;
+    return result == SQLITE_OK ? gs_sqlite_prepare_all(db, texts, packs->statements, STATEMENTS) : result;
 }
 
 void gs_audit_packs_close(struct gs_audit_packs *packs) {
-    for (int i = 0; i < STATEMENTS; i++) {
-        (void)sqlite3_finalize(packs->statements[i]); /* repeats the error of the last step */
-    }
+    gs_sqlite_finalize_all(packs->statements, STATEMENTS);
     gs_buffer_close(&packs->newest.bytes);
 }

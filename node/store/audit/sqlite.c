@@ -153,9 +153,7 @@ static int write_single(struct sqlite_engine *engine, const struct gs_audit_row 
 }
 
 static int run(struct sqlite_engine *engine, int which) {
-    const int result = sqlite3_step(engine->statements[which]);
-    (void)sqlite3_reset(engine->statements[which]); /* repeats the error of the step */
-    return result == SQLITE_DONE ? SQLITE_OK : result;
+    return gs_sqlite_execute(engine->statements[which], SQLITE_OK);
 }
 
 /* Commits if `result` is SQLITE_OK, and rolls back otherwise. */
@@ -241,11 +239,6 @@ static bool tend(struct gs_audit_engine *base) {
     return end_transaction(engine, result) == SQLITE_OK && has_extended;
 }
 
-static struct gs_slice column(sqlite3_stmt *statement, int index) {
-    const void *text = sqlite3_column_text(statement, index);
-    return gs_slice_make(text, (size_t)sqlite3_column_bytes(statement, index));
-}
-
 static void show(sqlite3_stmt *statement, struct gs_buffer *out) {
     int kind = sqlite3_column_int(statement, 3);
     const char *name = kind >= 0 && kind < GS_AUDIT_KINDS ? gs_audit_kind_name((enum gs_audit_kind)kind) : "?";
@@ -254,13 +247,13 @@ static void show(sqlite3_stmt *statement, struct gs_buffer *out) {
         .time_ms = (uint64_t)sqlite3_column_int64(statement, 1),
         .last_ms = (uint64_t)sqlite3_column_int64(statement, 2),
         .kind = gs_slice_make(name, strlen(name)),
-        .subject = column(statement, 4),
-        .address = column(statement, 5),
-        .action = column(statement, 6),
-        .target = column(statement, 7),
+        .subject = gs_sqlite_text(statement, 4),
+        .address = gs_sqlite_text(statement, 5),
+        .action = gs_sqlite_text(statement, 6),
+        .target = gs_sqlite_text(statement, 7),
         .status = sqlite3_column_int(statement, 8),
-        .code = column(statement, 9),
-        .request_id = column(statement, 10),
+        .code = gs_sqlite_text(statement, 9),
+        .request_id = gs_sqlite_text(statement, 10),
         .count = (uint64_t)sqlite3_column_int64(statement, 11),
     };
     gs_audit_show(&row, out);
@@ -430,12 +423,9 @@ static int blank_block(struct sqlite_engine *engine, int64_t block) {
 }
 
 static int read_pragma(sqlite3 *db, const char *sql) {
-    sqlite3_stmt *statement = NULL;
-    const bool has_row =
-        sqlite3_prepare_v2(db, sql, -1, &statement, NULL) == SQLITE_OK && sqlite3_step(statement) == SQLITE_ROW;
-    const int number = has_row ? sqlite3_column_int(statement, 0) : 0;
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return number;
+    int64_t number = 0;
+    (void)gs_sqlite_query_number(db, sql, &number);
+    return (int)number;
 }
 
 /* Earlier releases left copies of moved rows in the unused space of pages, which the VFS zeros when a page is written.
@@ -504,9 +494,7 @@ static void close_engine(struct gs_audit_engine *base) {
     gs_audit_blocks_close(&engine->blocks);
     gs_audit_packs_close(&engine->packs);
     gs_audit_subjects_close(&engine->subjects);
-    for (int i = 0; i < STATEMENTS; i++) {
-        (void)sqlite3_finalize(engine->statements[i]); /* repeats the error of the last step */
-    }
+    gs_sqlite_finalize_all(engine->statements, STATEMENTS);
     (void)sqlite3_close(engine->db); /* without statements it cannot be busy */
     free(engine);
 }
@@ -522,13 +510,10 @@ static const struct gs_audit_engine_methods methods = {.local = true,
 
 /* A number is never used again, even after retention has removed every entry. */
 static int read_last_number(struct sqlite_engine *engine) {
-    sqlite3_stmt *statement = NULL;
-    int result = sqlite3_prepare_v2(engine->db, "SELECT max(seq) FROM sqlite_sequence", -1, &statement, NULL);
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    const int64_t last_row = result == SQLITE_ROW ? sqlite3_column_int64(statement, 0) : 0;
+    int64_t last_row = 0;
+    const int result = gs_sqlite_query_number(engine->db, "SELECT max(seq) FROM sqlite_sequence", &last_row);
     engine->inherited = engine->last_number = last_row > engine->blocks.last ? last_row : engine->blocks.last;
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result == SQLITE_ROW ? SQLITE_OK : result;
+    return result;
 }
 
 static int open_database(struct sqlite_engine *engine, const char *path, struct gs_problem *problem) {
@@ -548,9 +533,7 @@ static int open_database(struct sqlite_engine *engine, const char *path, struct 
     if (result == SQLITE_OK) {
         result = sqlite3_create_function(engine->db, "blanked", 5, SQLITE_UTF8, engine, blanked, NULL, NULL);
     }
-    for (int i = 0; i < STATEMENTS && result == SQLITE_OK; i++) {
-        result = sqlite3_prepare_v3(engine->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &engine->statements[i], NULL);
-    }
+    result = result == SQLITE_OK ? gs_sqlite_prepare_all(engine->db, texts, engine->statements, STATEMENTS) : result;
     result = result == SQLITE_OK ? gs_audit_packs_open(&engine->packs, engine->db) : result;
     result = result == SQLITE_OK ? gs_audit_blocks_open(&engine->blocks, engine->db) : result;
     result = result == SQLITE_OK ? gs_audit_subjects_open(&engine->subjects, engine->db) : result;

@@ -37,13 +37,7 @@ static int begin_query(sqlite3 *db, const char *sql, sqlite3_stmt **ret_rows) {
 }
 
 static int query_number(sqlite3 *db, const char *sql, uint64_t *ret_number) {
-    sqlite3_stmt *row = NULL;
-    const int result = begin_query(db, sql, &row);
-    if (result == SQLITE_ROW) {
-        *ret_number = number_at(row, 0);
-    }
-    (void)sqlite3_finalize(row); /* repeats the error of the step */
-    return error_of(result);
+    return error_of(gs_sqlite_query_number(db, sql, (int64_t *)ret_number));
 }
 
 static int visit_rows_before(struct reading *reading, uint64_t number) {

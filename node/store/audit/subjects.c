@@ -130,9 +130,7 @@ static int note_all(sqlite3_stmt *rows, struct group *group, int (*note)(struct 
     int result =
         gs_sqlite_step(rows, (const int64_t[]){group->number * GROUP_ENTRIES, (group->number + 1) * GROUP_ENTRIES}, 2);
     while (result == SQLITE_ROW) {
-        const void *bytes = sqlite3_column_blob(rows, 1);
-        result =
-            note(group, sqlite3_column_int64(rows, 0), gs_slice_make(bytes, (size_t)sqlite3_column_bytes(rows, 1)));
+        result = note(group, sqlite3_column_int64(rows, 0), gs_sqlite_bytes(rows, 1));
         result = result == SQLITE_OK ? sqlite3_step(rows) : result;
     }
     (void)sqlite3_reset(rows); /* repeats the error of the step */
@@ -256,14 +254,9 @@ int gs_audit_subjects_narrow(struct gs_audit_subjects *subjects, struct gs_slice
 
 int gs_audit_subjects_open(struct gs_audit_subjects *subjects, sqlite3 *db) {
     int result = sqlite3_exec(db, schema, NULL, NULL, NULL);
-    for (int i = 0; result == SQLITE_OK && i < STATEMENTS; i++) {
-        result = sqlite3_prepare_v3(db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &subjects->statements[i], NULL);
-    }
-    return result;
+    return result == SQLITE_OK ? gs_sqlite_prepare_all(db, texts, subjects->statements, STATEMENTS) : result;
 }
 
 void gs_audit_subjects_close(struct gs_audit_subjects *subjects) {
-    for (int i = 0; i < STATEMENTS; i++) {
-        (void)sqlite3_finalize(subjects->statements[i]); /* repeats the error of the last step */
-    }
+    gs_sqlite_finalize_all(subjects->statements, STATEMENTS);
 }

@@ -397,9 +397,7 @@ static int read_noted(struct gs_finder *finder) {
     if (result == SQLITE_ROW) {
         finder->position = (uint64_t)sqlite3_column_int64(noted, 0);
         finder->gone = (uint64_t)sqlite3_column_int64(noted, 2);
-        if (sqlite3_column_bytes(noted, 1) == sizeof finder->hash.bytes) {
-            memcpy(finder->hash.bytes, sqlite3_column_blob(noted, 1), sizeof finder->hash.bytes);
-        }
+        (void)gs_sqlite_copy(noted, 1, sizeof finder->hash.bytes, finder->hash.bytes);
     }
     (void)sqlite3_reset(noted); /* repeats the error of the step */
     return result == SQLITE_ROW ? 0 : fail(finder, result);
@@ -815,11 +813,9 @@ int gs_finder_last(struct gs_finder *finder, uint64_t *ret_position, gs_hash *re
 
 /* −1: it cannot be read. */
 static int read_pragma(sqlite3 *db, const char *sql) {
-    sqlite3_stmt *statement = NULL;
-    bool read = sqlite3_prepare_v2(db, sql, -1, &statement, NULL) == SQLITE_OK && sqlite3_step(statement) == SQLITE_ROW;
-    int number = read ? sqlite3_column_int(statement, 0) : -1;
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return number;
+    int64_t number = -1;
+    (void)gs_sqlite_query_number(db, sql, &number);
+    return (int)number;
 }
 
 static int open_database(struct gs_finder *finder) {
@@ -836,17 +832,13 @@ static int open_database(struct gs_finder *finder) {
     }
     result = result == SQLITE_OK ? sqlite3_exec(finder->db, schema, NULL, NULL, NULL) : result;
     result = result == SQLITE_OK && !is_known ? sqlite3_exec(finder->db, set_version, NULL, NULL, NULL) : result;
-    for (int i = 0; result == SQLITE_OK && i < STATEMENT_COUNT; i++) {
-        result = sqlite3_prepare_v3(finder->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &finder->statements[i], NULL);
-    }
+    result =
+        result == SQLITE_OK ? gs_sqlite_prepare_all(finder->db, texts, finder->statements, STATEMENT_COUNT) : result;
     return result == SQLITE_OK ? read_noted(finder) : GS_EIO;
 }
 
 static void close_database(struct gs_finder *finder) {
-    for (int i = 0; i < STATEMENT_COUNT; i++) {
-        (void)sqlite3_finalize(finder->statements[i]); /* repeats the error of the last step */
-        finder->statements[i] = NULL;
-    }
+    gs_sqlite_finalize_all(finder->statements, STATEMENT_COUNT);
     (void)sqlite3_close(finder->db); /* without statements it cannot be busy */
     finder->db = NULL;
 }

@@ -61,15 +61,8 @@ static void report(const struct copy *copy) {
 }
 
 static int query_number(const struct copy *copy, const char *sql, int64_t *ret_number) {
-    sqlite3_stmt *row = NULL;
-    int result = sqlite3_prepare_v2(copy->db, sql, -1, &row, NULL);
-    result = result == SQLITE_OK ? sqlite3_step(row) : result;
-    const int error = result == SQLITE_ROW ? 0 : gs_sqlite_problem(copy->problem, copy->db, copy->file, result);
-    if (error == 0) {
-        *ret_number = sqlite3_column_int64(row, 0);
-    }
-    (void)sqlite3_finalize(row); /* repeats the error of the step */
-    return error;
+    const int result = gs_sqlite_query_number(copy->db, sql, ret_number);
+    return result == SQLITE_OK ? 0 : gs_sqlite_problem(copy->problem, copy->db, copy->file, result);
 }
 
 static int count_rows(struct copy *copy, const struct table *table, const char *query) {
@@ -109,8 +102,7 @@ static void put_row(sqlite3_stmt *row, const char *types, struct gs_buffer *rows
         if (sqlite3_column_type(row, i) == SQLITE_NULL) {
             gs_pg_put_null(rows);
         } else if (types[i] == 'b') {
-            const void *bytes = sqlite3_column_blob(row, i);
-            gs_pg_put_bytes(rows, gs_slice_make(bytes, (size_t)sqlite3_column_bytes(row, i)));
+            gs_pg_put_bytes(rows, gs_sqlite_bytes(row, i));
         } else {
             const int size = types[i] - '0';
             gs_pg_put(rows, (uint64_t)size, 4);

@@ -136,11 +136,7 @@ static int insert_stored(struct gs_sqlite *sqlite, const struct gs_log_row *row)
     for (size_t i = 0; i < sizeof results / sizeof results[0] && result == SQLITE_OK; i++) {
         result = results[i];
     }
-    if (result == SQLITE_OK) {
-        result = gs_sqlite_run(sqlite, GS_SQLITE_INSERT);
-    }
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
-    return result;
+    return gs_sqlite_execute(statement, result);
 }
 
 int gs_sqlite_insert(struct gs_sqlite *sqlite, const struct gs_log_row *row) {

@@ -1,25 +1,16 @@
 #include "node/store/index/kept_hash.h"
 #include "node/store/sqlite/impl.h"
 
-static int load_row(sqlite3_stmt *statement, struct gs_base *ret_base) {
-    const void *hash = sqlite3_column_blob(statement, 1);
-    const void *body = sqlite3_column_blob(statement, 2);
-    return gs_base_row_load((uint64_t)sqlite3_column_int64(statement, 0),
-                            gs_slice_make(hash, hash != NULL ? (size_t)sqlite3_column_bytes(statement, 1) : 0),
-                            gs_slice_make(body, body != NULL ? (size_t)sqlite3_column_bytes(statement, 2) : 0),
-                            ret_base);
-}
-
 int gs_sqlite_read_base(sqlite3 *db, struct gs_base *ret_base) {
     sqlite3_stmt *statement = NULL;
     int result =
         sqlite3_prepare_v2(db, "SELECT position, hash, base FROM log_base WHERE number = 1", -1, &statement, NULL);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
+    result = gs_sqlite_advance(statement, result);
+    int error = result == SQLITE_DONE ? 0 : gs_sqlite_error(result);
+    if (result == SQLITE_ROW) {
+        error = gs_base_row_load((uint64_t)sqlite3_column_int64(statement, 0), gs_sqlite_bytes(statement, 1),
+                                 gs_sqlite_bytes(statement, 2), ret_base);
     }
-    int error = result == SQLITE_ROW    ? load_row(statement, ret_base)
-                : result == SQLITE_DONE ? 0
-                                        : gs_sqlite_error(result);
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
     return error;
 }
@@ -41,11 +32,7 @@ int gs_sqlite_write_base(struct gs_sqlite *sqlite, const struct gs_base *base) {
     if (result == SQLITE_OK) {
         result = sqlite3_bind_blob64(statement, 3, bytes.bytes, bytes.length, SQLITE_STATIC);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    result = gs_sqlite_execute_once(statement, result);
     gs_buffer_close(&bytes);
     return result;
 }
@@ -80,8 +67,7 @@ static int write_all(struct gs_sqlite *sqlite, const struct gs_base *base, gs_st
         int undone = gs_sqlite_undo(sqlite, result != SQLITE_OK ? result : SQLITE_FULL, false);
         return undone == GS_EIO || error == 0 ? undone : error;
     }
-    result = gs_sqlite_run(sqlite, GS_SQLITE_COMMIT);
-    return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, true);
+    return gs_sqlite_end_write(sqlite, result);
 }
 
 int gs_sqlite_install(struct gs_store *store, const struct gs_base *base, gs_store_part_fn next, void *context) {

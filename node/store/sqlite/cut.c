@@ -11,11 +11,7 @@ static int forget_after(struct gs_sqlite *sqlite, uint64_t after) {
     if (result == SQLITE_OK) {
         result = sqlite3_bind_int64(statement, 1, (int64_t)after);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
+    result = gs_sqlite_execute_once(statement, result);
     return result != SQLITE_OK
                ? result
                : sqlite3_exec(sqlite->db,
@@ -56,19 +52,11 @@ int gs_sqlite_clear(struct gs_store *store) {
 
 /* Runs a statement with the aggregate's type, id, version and, if it takes one, vector. */
 static int run_on(sqlite3_stmt *statement, const struct gs_rewound_aggregate *aggregate) {
-    const struct gs_slice type = aggregate->type;
-    const struct gs_slice id = aggregate->id;
-    int result = sqlite3_bind_text(statement, 1, (const char *)type.bytes, (int)type.length, SQLITE_STATIC);
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_text(statement, 2, (const char *)id.bytes, (int)id.length, SQLITE_STATIC);
-    }
-    result = result == SQLITE_OK ? sqlite3_bind_int64(statement, 3, (int64_t)aggregate->version) : result;
+    int result = gs_sqlite_bind_key(statement, aggregate->type, aggregate->id, aggregate->version);
     if (result == SQLITE_OK && sqlite3_bind_parameter_count(statement) == 4) {
         result = sqlite3_bind_blob64(statement, 4, aggregate->vector.bytes, aggregate->vector.length, SQLITE_STATIC);
     }
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    (void)sqlite3_reset(statement); /* repeats the error of the step */
-    return result == SQLITE_DONE ? SQLITE_OK : result;
+    return gs_sqlite_execute(statement, result);
 }
 
 static int rewind_index(struct gs_sqlite *sqlite, const struct gs_rewind *rewind) {

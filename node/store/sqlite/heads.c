@@ -1,22 +1,18 @@
 #include "node/store/sqlite/impl.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* The head that the last record of `origin` makes. */
 static int load_head(struct gs_sqlite *sqlite, const gs_origin *origin) {
     sqlite3_stmt *last = sqlite->statements[GS_SQLITE_LAST];
-    int result = sqlite3_bind_blob(last, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(last);
-    }
-    if (result != SQLITE_ROW) {
-        return result == SQLITE_DONE ? GS_ECORRUPT : gs_sqlite_error(result);
+    int error = gs_sqlite_fetch(last, sqlite3_bind_blob(last, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC));
+    if (error != 0) {
+        return error == GS_ENOTFOUND ? GS_ECORRUPT : error;
     }
     struct gs_log_row row;
     struct gs_head head;
     struct gs_buffer room = {0};
-    int error = gs_sqlite_row_load(last, &room, &row);
+    error = gs_sqlite_row_load(last, &room, &row);
     if (error == 0) {
         error = gs_log_row_head(&row, &head);
     }
@@ -36,19 +32,9 @@ static int next_origin(struct gs_sqlite *sqlite, const gs_origin *origin, gs_ori
     sqlite3_stmt *next = sqlite->statements[GS_SQLITE_NEXT_ORIGIN];
     int result = origin != NULL ? sqlite3_bind_blob(next, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_TRANSIENT)
                                 : sqlite3_bind_zeroblob(next, 1, 0);
-    int error = 0;
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(next);
-    }
-    if (result == SQLITE_ROW) {
-        const void *bytes = sqlite3_column_blob(next, 0);
-        if (bytes != NULL && sqlite3_column_bytes(next, 0) == GS_ORIGIN_SIZE) {
-            memcpy(ret_origin->bytes, bytes, GS_ORIGIN_SIZE);
-        } else {
-            error = GS_ECORRUPT;
-        }
-    } else {
-        error = result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
+    int error = gs_sqlite_fetch(next, result);
+    if (error == 0 && !gs_sqlite_copy(next, 0, GS_ORIGIN_SIZE, ret_origin->bytes)) {
+        error = GS_ECORRUPT;
     }
     (void)sqlite3_reset(next); /* repeats the error of the step */
     return error;

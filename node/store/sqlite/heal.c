@@ -2,20 +2,14 @@
 #include "node/store/compression.h"
 #include "node/store/sqlite/impl.h"
 
-#include <string.h>
-
 static void load_any(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_stored_row *ret_row) {
     struct gs_log_row row;
     ret_row->position = (uint64_t)sqlite3_column_int64(statement, 0);
     ret_row->intact = gs_sqlite_row_load(statement, room, &row) == 0;
-    const void *origin = sqlite3_column_blob(statement, 1);
-    if (origin != NULL && sqlite3_column_bytes(statement, 1) == GS_ORIGIN_SIZE) {
-        memcpy(ret_row->origin.bytes, origin, GS_ORIGIN_SIZE);
-    }
+    (void)gs_sqlite_copy(statement, 1, GS_ORIGIN_SIZE, ret_row->origin.bytes);
     ret_row->first_seq = (uint64_t)sqlite3_column_int64(statement, 2);
     ret_row->last_seq = (uint64_t)sqlite3_column_int64(statement, 3);
-    const void *record = sqlite3_column_blob(statement, 5);
-    ret_row->record = gs_slice_make(record, record != NULL ? (size_t)sqlite3_column_bytes(statement, 5) : 0);
+    ret_row->record = gs_sqlite_bytes(statement, 5);
     if (ret_row->intact) {
         ret_row->record = row.record;
     } else { /* the damage may be in another column */
@@ -49,12 +43,7 @@ static int take_out(struct gs_sqlite *sqlite, const uint64_t *positions, uint32_
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_prepare_v2(sqlite->db, "DELETE FROM delta_log WHERE position = ?1", -1, &statement, NULL);
     for (uint32_t i = 0; i < count && result == SQLITE_OK; i++) {
-        result = sqlite3_bind_int64(statement, 1, (int64_t)positions[i]);
-        if (result == SQLITE_OK) {
-            result = sqlite3_step(statement);
-            result = result == SQLITE_DONE ? SQLITE_OK : result;
-        }
-        (void)sqlite3_reset(statement); /* repeats the error of the step */
+        result = gs_sqlite_execute(statement, sqlite3_bind_int64(statement, 1, (int64_t)positions[i]));
     }
     (void)sqlite3_finalize(statement); /* repeats the error of the last step */
     return result;

@@ -7,10 +7,8 @@
 #include "node/store/engines.h"
 #include "node/store/sqlite/impl.h"
 #include "node/store/sqlite/split.h"
-#include "node/store/sqlite/values.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 enum statement {
     BEGIN,
@@ -84,12 +82,6 @@ static int run(sqlite3_stmt *statement) {
     return result == SQLITE_DONE ? 0 : gs_sqlite_error(result);
 }
 
-/* 0 on a row, GS_ENOTFOUND, or an error. `bound` is what binding said. */
-static int step(sqlite3_stmt *statement, int bound) {
-    int result = bound == SQLITE_OK ? sqlite3_step(statement) : bound;
-    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
-}
-
 /* Passes on the result of a query of the index tables. */
 static int of_index(struct reader *reader, int error) {
     reader->base.index_is_damaged = reader->base.index_is_damaged || error == GS_ECORRUPT;
@@ -110,7 +102,7 @@ static bool open_index(struct reader *reader) {
     if (reader->pending != NULL) {
         gs_pending_view_open(reader->pending, &reader->view);
     }
-    reader->index_error = of_index(reader, step(positions, SQLITE_OK));
+    reader->index_error = of_index(reader, gs_sqlite_fetch(positions, SQLITE_OK));
     const uint64_t listed = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 0) : 0;
     const uint64_t merged = reader->index_error == 0 ? (uint64_t)sqlite3_column_int64(positions, 1) : 0;
     gs_sqlite_release(positions);
@@ -131,7 +123,7 @@ static int begin(struct gs_history_reader *base) {
 }
 
 static int number_of(sqlite3_stmt *statement, uint64_t *ret_number) {
-    int error = step(statement, SQLITE_OK);
+    int error = gs_sqlite_fetch(statement, SQLITE_OK);
     uint64_t number = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
     gs_sqlite_release(statement);
     *ret_number = number;
@@ -166,7 +158,7 @@ static int take_record(sqlite3_stmt *statement, struct gs_buffer *ret_record, ui
 
 static int record(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_record) {
     sqlite3_stmt *statement = reader_of(base)->statements[RECORD];
-    int error = step(statement, sqlite3_bind_int64(statement, 1, (int64_t)position));
+    int error = gs_sqlite_fetch(statement, sqlite3_bind_int64(statement, 1, (int64_t)position));
     if (error == 0) {
         error = take_record(statement, ret_record, NULL);
     }
@@ -176,7 +168,8 @@ static int record(struct gs_history_reader *base, uint64_t position, struct gs_b
 
 static int versions(struct gs_history_reader *base, uint64_t position, struct gs_buffer *ret_list) {
     sqlite3_stmt *statement = reader_of(base)->statements[VERSIONS];
-    int error = of_index(reader_of(base), step(statement, sqlite3_bind_int64(statement, 1, (int64_t)position)));
+    int error =
+        of_index(reader_of(base), gs_sqlite_fetch(statement, sqlite3_bind_int64(statement, 1, (int64_t)position)));
     if (error == 0) {
         gs_buffer_append(ret_list, sqlite3_column_blob(statement, 0), (size_t)sqlite3_column_bytes(statement, 0));
     }
@@ -190,12 +183,11 @@ static int load_origins(struct reader *reader, uint32_t number) {
     for (uint32_t next = reader->origin_count + 1; next <= number; next++) {
         gs_array_grow(NULL, &reader->origins, reader->origin_count, &reader->origin_capacity, 8,
                       sizeof *reader->origins);
-        int error = step(statement, sqlite3_bind_int64(statement, 1, next));
-        if (error == 0 && sqlite3_column_bytes(statement, 0) != GS_ORIGIN_SIZE) {
+        int error = gs_sqlite_fetch(statement, sqlite3_bind_int64(statement, 1, next));
+        if (error == 0 && !gs_sqlite_copy(statement, 0, GS_ORIGIN_SIZE, reader->origins[next - 1].bytes)) {
             error = GS_ECORRUPT;
         }
         if (error == 0) {
-            memcpy(reader->origins[next - 1].bytes, sqlite3_column_blob(statement, 0), GS_ORIGIN_SIZE);
             reader->origin_count = next;
         }
         gs_sqlite_release(statement);
@@ -221,7 +213,7 @@ static int origin(struct gs_history_reader *base, uint32_t number, gs_origin *re
 static int find_aggregate(struct reader *reader, struct gs_slice type, struct gs_slice id, int64_t *ret_number,
                           uint64_t *ret_version) {
     sqlite3_stmt *statement = reader->statements[AGGREGATE];
-    int error = of_index(reader, step(statement, gs_sqlite_bind_names(statement, type, id)));
+    int error = of_index(reader, gs_sqlite_fetch(statement, gs_sqlite_bind_names(statement, type, id)));
     if (error == 0) {
         *ret_number = sqlite3_column_int64(statement, 0);
         *ret_version = (uint64_t)sqlite3_column_int64(statement, 1);
@@ -234,10 +226,10 @@ static int find_aggregate(struct reader *reader, struct gs_slice type, struct gs
 static int hide_later_versions(struct reader *reader, int64_t number, uint64_t *version) {
     sqlite3_stmt *statement = reader->statements[NEWEST_ENTRIES];
     const int bound = sqlite3_bind_int64(statement, 1, number);
-    int error = step(statement, bound);
+    int error = gs_sqlite_fetch(statement, bound);
     while (error == 0 && (uint64_t)sqlite3_column_int64(statement, 1) > reader->view.indexed) {
         *version = (uint64_t)sqlite3_column_int64(statement, 0) - 1;
-        error = step(statement, bound);
+        error = gs_sqlite_fetch(statement, bound);
     }
     gs_sqlite_release(statement);
     return error == GS_ENOTFOUND ? 0 : of_index(reader, error);
@@ -255,8 +247,7 @@ static int version(struct gs_history_reader *base, struct gs_slice type, struct 
     int error = find_aggregate(reader, type, id, &number, ret_version);
     if (error == GS_ENOTFOUND) { /* no event since the base: then a state says what it was there (sqlite/project.c) */
         sqlite3_stmt *statement = reader->statements[INDEXED_STATE];
-        int bound = sqlite3_bind_int64(statement, 3, (int64_t)reader->view.indexed);
-        error = step(statement, bound == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : bound);
+        error = gs_sqlite_fetch(statement, gs_sqlite_bind_key(statement, type, id, reader->view.indexed));
         *ret_version = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
         gs_sqlite_release(statement);
     } else if (error == 0 && reader->tables_ahead) {
@@ -286,7 +277,7 @@ static int stored_entries(struct reader *reader, struct gs_slice type, struct gs
         bound = sqlite3_bind_int64(statement, i + 1, values[i]);
     }
     uint32_t count = 0;
-    while (count < max && (error = step(statement, bound)) == 0) {
+    while (count < max && (error = gs_sqlite_fetch(statement, bound)) == 0) {
         ret_entries[count++] = (struct gs_history_entry){
             .version = (uint64_t)sqlite3_column_int64(statement, 0),
             .position = (uint64_t)sqlite3_column_int64(statement, 1),
@@ -346,7 +337,7 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *wanted
     if (bound == SQLITE_OK) {
         bound = sqlite3_bind_int64(statement, 2, gs_sqlite_clamp(seq));
     }
-    int error = step(statement, bound);
+    int error = gs_sqlite_fetch(statement, bound);
     if (error == 0) {
         error = take_record(statement, ret_record, ret_position);
     }
@@ -357,14 +348,8 @@ static int origin_record(struct gs_history_reader *base, const gs_origin *wanted
 static int state(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, uint64_t version_max,
                  struct gs_kept_state *ret_state) {
     sqlite3_stmt *statement = reader_of(base)->statements[STATE];
-    if (statement == NULL) {
-        return GS_ENOTFOUND;
-    }
-    int bound = gs_sqlite_bind_names(statement, type, id);
-    if (bound == SQLITE_OK) {
-        bound = sqlite3_bind_int64(statement, 3, gs_sqlite_clamp(version_max));
-    }
-    int error = step(statement, bound);
+    int error =
+        gs_sqlite_fetch(statement, gs_sqlite_bind_key(statement, type, id, (uint64_t)gs_sqlite_clamp(version_max)));
     if (error == 0) {
         error = gs_sqlite_state_load(statement, type, id, ret_state);
     }
@@ -375,12 +360,8 @@ static int state(struct gs_history_reader *base, struct gs_slice type, struct gs
 static int state_until(struct gs_history_reader *base, struct gs_slice type, struct gs_slice id, gs_hlc clock,
                        uint64_t *ret_version) {
     sqlite3_stmt *statement = reader_of(base)->statements[STATE_UNTIL];
-    *ret_version = 0;
-    if (statement == NULL) {
-        return 0;
-    }
-    const int bound = sqlite3_bind_int64(statement, 3, gs_sqlite_clamp(clock));
-    const int error = step(statement, bound == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : bound);
+    const int error =
+        gs_sqlite_fetch(statement, gs_sqlite_bind_key(statement, type, id, (uint64_t)gs_sqlite_clamp(clock)));
     *ret_version = error == 0 ? (uint64_t)sqlite3_column_int64(statement, 0) : 0;
     gs_sqlite_release(statement);
     return error == GS_ENOTFOUND ? 0 : error;
@@ -394,7 +375,7 @@ static int removed_version(struct gs_history_reader *base, struct gs_slice type,
                                     "SELECT coalesce(max(version), 0), min(removed) IS 0 FROM aggregate_states WHERE "
                                     "type = ?1 AND id = ?2 AND removed IS NOT NULL",
                                     -1, &statement, NULL);
-    int error = step(statement, result == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : result);
+    int error = gs_sqlite_fetch(statement, result == SQLITE_OK ? gs_sqlite_bind_names(statement, type, id) : result);
     if (error == 0) {
         *ret_version = (uint64_t)sqlite3_column_int64(statement, 0);
         *ret_is_unsealed = sqlite3_column_int(statement, 1) != 0;
@@ -416,15 +397,13 @@ int gs_sqlite_visit_derived(struct gs_history_reader *base, const struct gs_deri
     const int prepared = sqlite3_prepare_v2(reader_of(base)->db, sql, -1, &rows, NULL);
     int stepped = prepared == SQLITE_ERROR ? GS_ENOTFOUND : 0; /* release 0.1 has no marks */
     int error = 0;
-    while (error == 0 && stepped == 0 && (stepped = step(rows, prepared)) == 0) {
+    while (error == 0 && stepped == 0 && (stepped = gs_sqlite_fetch(rows, prepared)) == 0) {
         struct gs_keep_state row = {.type = gs_sqlite_bytes(rows, 0),
                                     .id = gs_sqlite_bytes(rows, 1),
                                     .version = (uint64_t)sqlite3_column_int64(rows, 2),
                                     .position = (uint64_t)sqlite3_column_int64(rows, 4),
                                     .updated = (uint64_t)sqlite3_column_int64(rows, 5)};
-        if (gs_sqlite_bytes(rows, 6).length == sizeof row.hash) {
-            memcpy(row.hash, gs_sqlite_bytes(rows, 6).bytes, sizeof row.hash);
-        }
+        (void)gs_sqlite_copy(rows, 6, sizeof row.hash, row.hash);
         error = visitor->visit(visitor->context, &row, gs_sqlite_bytes(rows, 3));
     }
     (void)sqlite3_finalize(rows); /* repeats the error of the step */
@@ -439,9 +418,7 @@ static int split(struct gs_history_reader *base, struct gs_split_state *ret_stat
 
 static void close_reader(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
-    for (int i = 0; i < STATEMENT_COUNT; i++) {
-        (void)sqlite3_finalize(reader->statements[i]); /* repeats the error of the last step */
-    }
+    gs_sqlite_finalize_all(reader->statements, STATEMENT_COUNT);
     (void)sqlite3_close(reader->db); /* without statements it cannot be busy */
     gs_pending_view_close(&reader->view);
     gs_pending_release(reader->pending);

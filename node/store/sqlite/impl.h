@@ -10,6 +10,7 @@
 #include "node/store/index/row_cache.h"
 #include "node/store/log/chain.h"
 #include "node/store/log/row.h"
+#include "node/store/sqlite/values.h"
 #include "node/store/store.h"
 
 #include <sqlite3.h>
@@ -133,11 +134,12 @@ int gs_sqlite_migrate(sqlite3 *db, const char *path, struct gs_problem *problem)
 
 /* sqlite/statement.c */
 int gs_sqlite_prepare(struct gs_sqlite *sqlite);
-void gs_sqlite_finalize(struct gs_sqlite *sqlite);
 /* Runs a statement that yields no rows. SQLITE_OK or an SQLite error. */
 int gs_sqlite_run(struct gs_sqlite *sqlite, enum gs_sqlite_statement statement);
 /* What an SQLite error at a read or at open is to a caller: GS_ECORRUPT, GS_EBUSY, GS_ENOMEM or GS_EIO. */
 int gs_sqlite_error(int result);
+/* Steps like gs_sqlite_advance. Returns 0 on a row, GS_ENOTFOUND, or an error of gs_sqlite_error. */
+int gs_sqlite_fetch(sqlite3_stmt *statement, int bound);
 /* For a failed change of the history index: the result with which to call gs_sqlite_undo. Damaged pages of the index
  * set `met_damage` and do not stop the engine, because the node rebuilds the index. */
 int gs_sqlite_spare_index(struct gs_sqlite *sqlite, int result);

@@ -5,20 +5,11 @@
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/sqlite/impl.h"
-#include "node/store/sqlite/values.h"
 
 #include <string.h>
 
 static struct gs_slice slice_of(const struct gs_buffer *buffer) {
     return gs_slice_make(buffer->bytes, buffer->length);
-}
-
-/* Runs a statement whose parameters are bound. */
-static int finish(sqlite3_stmt *statement, int bound) {
-    int result = bound == SQLITE_OK ? sqlite3_step(statement) : bound;
-    (void)sqlite3_reset(statement);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
-    return result == SQLITE_DONE ? SQLITE_OK : result == SQLITE_ROW ? SQLITE_MISUSE : result;
 }
 
 static int bind_blob(sqlite3_stmt *statement, int at, struct gs_slice bytes) {
@@ -41,7 +32,7 @@ static int write_checkpoint(struct gs_sqlite *sqlite, const struct gs_keep *keep
     if (bound == SQLITE_OK) {
         bound = bind_blob(set, 4, slice_of(&keep->core));
     }
-    return finish(set, bound);
+    return gs_sqlite_execute(set, bound);
 }
 
 static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_keep_entries *entries) {
@@ -60,7 +51,7 @@ static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_
         if (result == SQLITE_OK) {
             result = bind_blob(add, 5, slice_of(&entries->entries));
         }
-        result = finish(add, result);
+        result = gs_sqlite_execute(add, result);
     }
     sqlite3_stmt *drop = sqlite->statements[GS_SQLITE_ENTRIES_DROP];
     if (result == SQLITE_OK) {
@@ -69,7 +60,7 @@ static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_
     if (result == SQLITE_OK) {
         result = sqlite3_bind_int64(drop, 2, (int64_t)entries->oldest);
     }
-    return result == SQLITE_OK ? finish(drop, result) : result;
+    return result == SQLITE_OK ? gs_sqlite_execute(drop, result) : result;
 }
 
 /* SQLite reads all of a long row whenever a search passes it: no large state gets into one. */
@@ -208,10 +199,9 @@ static int load_state(const struct visiting *visiting, sqlite3_stmt *statement, 
                       struct held *held) {
     const struct gs_kept_visitor *visitor = visiting->visitor;
     struct gs_keep_state *state = &held->state;
-    if (sqlite3_column_bytes(statement, 3) != sizeof state->hash) {
+    if (!gs_sqlite_copy(statement, 3, sizeof state->hash, state->hash)) {
         return GS_ECORRUPT;
     }
-    memcpy(state->hash, sqlite3_column_blob(statement, 3), sizeof state->hash);
     gs_kept_marks_read(marks, state);
     bool skips = state->marks.known && visitor->wants_bytes != NULL &&
                  !visitor->wants_bytes(visitor->context, state->type, state->id);
@@ -325,11 +315,6 @@ int gs_sqlite_forget_kept(struct gs_store *store) {
     return result == SQLITE_OK ? 0 : gs_sqlite_undo(sqlite, result, false);
 }
 
-static struct gs_slice name_at(sqlite3_stmt *row, int column) {
-    const unsigned char *text = sqlite3_column_text(row, column);
-    return gs_slice_make(text, (size_t)sqlite3_column_bytes(row, column));
-}
-
 int gs_sqlite_read_census(struct gs_store *store, struct gs_shard scope, uint64_t *ret_position, uint64_t *ret_sum) {
     static const char sql[] = "SELECT type, id, version, (SELECT position FROM index_merged) FROM aggregates";
     sqlite3_stmt *rows = NULL;
@@ -338,8 +323,9 @@ int gs_sqlite_read_census(struct gs_store *store, struct gs_shard scope, uint64_
     int result = sqlite3_prepare_v2(gs_sqlite_of(store)->db, sql, -1, &rows, NULL);
     for (result = result == SQLITE_OK ? sqlite3_step(rows) : result; result == SQLITE_ROW;
          result = sqlite3_step(rows)) {
-        if (!gs_is_foreign(scope, name_at(rows, 0), name_at(rows, 1))) {
-            sum += gs_census_term(name_at(rows, 0), name_at(rows, 1), (uint64_t)sqlite3_column_int64(rows, 2));
+        if (!gs_is_foreign(scope, gs_sqlite_text(rows, 0), gs_sqlite_text(rows, 1))) {
+            sum += gs_census_term(gs_sqlite_text(rows, 0), gs_sqlite_text(rows, 1),
+                                  (uint64_t)sqlite3_column_int64(rows, 2));
         }
         position = (uint64_t)sqlite3_column_int64(rows, 3);
     }

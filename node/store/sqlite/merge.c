@@ -21,11 +21,7 @@ struct step {
 };
 
 static int run(sqlite3_stmt *statement, const uint64_t *numbers, int count) {
-    int result = SQLITE_OK;
-    for (int i = 0; i < count && result == SQLITE_OK; i++) {
-        result = sqlite3_bind_int64(statement, i + 1, (int64_t)numbers[i]);
-    }
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
+    const int result = gs_sqlite_step(statement, (const int64_t *)numbers, count);
     (void)sqlite3_reset(statement); /* repeats the error of the step */
     return result == SQLITE_DONE ? SQLITE_OK : result;
 }
@@ -36,12 +32,9 @@ static int bind_name(sqlite3_stmt *statement, int at, struct gs_slice name) {
 
 static int find_row(struct gs_sqlite *sqlite, const struct gs_pending_part *part) {
     sqlite3_stmt *find = sqlite->statements[GS_SQLITE_AGGREGATE_FIND];
-    int result = bind_name(find, 1, part->type);
-    result = result == SQLITE_OK ? bind_name(find, 2, part->id) : result;
-    result = result == SQLITE_OK ? sqlite3_step(find) : result;
+    const int result = gs_sqlite_advance(find, gs_sqlite_bind_names(find, part->type, part->id));
     sqlite->merging_number = result == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(find, 0) : 0;
-    (void)sqlite3_reset(find);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(find); /* always SQLITE_OK; the bound bytes end here */
+    gs_sqlite_release(find);
     return result == SQLITE_ROW ? SQLITE_OK : result == SQLITE_DONE ? SQLITE_CORRUPT : result;
 }
 

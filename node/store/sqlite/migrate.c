@@ -9,19 +9,8 @@
 
 /* The first column of the first row of `sql`. SQLITE_OK or an SQLite error. */
 static int query_int(sqlite3 *db, const char *sql, int64_t *ret_value) {
-    sqlite3_stmt *statement = NULL;
-    int result = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-    }
-    if (result == SQLITE_ROW) {
-        *ret_value = sqlite3_column_int64(statement, 0);
-        result = SQLITE_OK;
-    } else if (result == SQLITE_DONE) {
-        result = SQLITE_ERROR;
-    }
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result;
+    const int result = gs_sqlite_query_number(db, sql, ret_value);
+    return result == SQLITE_DONE ? SQLITE_ERROR : result;
 }
 
 /* The version of the schema, 0 for an empty database, −1 for one that is not ours. SQLITE_OK or an SQLite error. */
@@ -129,12 +118,7 @@ static int record_migration(sqlite3 *db, const struct gs_migration *migration) {
     if (result == SQLITE_OK) {
         result = sqlite3_bind_text(statement, 2, migration->name, -1, SQLITE_STATIC);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result;
+    return gs_sqlite_execute_once(statement, result);
 }
 
 /* In one transaction; an open one that is left by a failure ends with the connection. */

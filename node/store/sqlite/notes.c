@@ -33,11 +33,6 @@ int gs_sqlite_write_notes(sqlite3 *db, const struct gs_note_list *notes) {
     return result;
 }
 
-static struct gs_slice column(sqlite3_stmt *statement, int index) {
-    const void *bytes = sqlite3_column_blob(statement, index);
-    return gs_slice_make(bytes, bytes != NULL ? (size_t)sqlite3_column_bytes(statement, index) : 0);
-}
-
 static int select_note(sqlite3 *db, const char *from, const char *before, struct gs_note_row *row) {
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_prepare_v2(
@@ -45,10 +40,10 @@ static int select_note(sqlite3 *db, const char *from, const char *before, struct
         -1, &statement, NULL);
     result = result == SQLITE_OK ? sqlite3_bind_text(statement, 1, from, -1, SQLITE_STATIC) : result;
     result = result == SQLITE_OK ? sqlite3_bind_text(statement, 2, before, -1, SQLITE_STATIC) : result;
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    int error = result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
-    if (result == SQLITE_ROW) {
-        error = gs_note_row_set(row, column(statement, 0), column(statement, 1), column(statement, 2));
+    int error = gs_sqlite_fetch(statement, result);
+    if (error == 0) {
+        error = gs_note_row_set(row, gs_sqlite_bytes(statement, 0), gs_sqlite_bytes(statement, 1),
+                                gs_sqlite_bytes(statement, 2));
     }
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
     return error;

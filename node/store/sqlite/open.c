@@ -35,7 +35,7 @@ static void sqlite_close(struct gs_store *store) {
     }
     gs_pending_release(sqlite->pending);
     gs_row_cache_clear(&sqlite->rows);
-    gs_sqlite_finalize(sqlite);
+    gs_sqlite_finalize_all(sqlite->statements, GS_SQLITE_STATEMENT_COUNT);
     /* Without statements it cannot be busy; what its last checkpoint does not manage is still in the WAL. */
     (void)sqlite3_close(sqlite->db);
     gs_lock_file_release(sqlite->lock_fd);
@@ -101,9 +101,7 @@ static int resolve_path(const char *path, char ret_path[PATH_MAX], struct gs_pro
 static int pragma(sqlite3 *db, const char *sql, const char *expected) {
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-    }
+    result = gs_sqlite_advance(statement, result);
     if (result == SQLITE_ROW) {
         const char *answer = (const char *)sqlite3_column_text(statement, 0);
         result = expected == NULL || (answer != NULL && strcmp(answer, expected) == 0) ? SQLITE_OK : SQLITE_ERROR;
@@ -218,10 +216,9 @@ static int open_store(const char *path, bool is_restoring, struct gs_store **ret
         return error;
     }
     struct gs_sqlite *sqlite = calloc(1, sizeof *sqlite);
-    struct gs_pending *pending = gs_pending_new();
     sqlite->base.methods = &sqlite_methods;
     sqlite->lock_fd = -1;
-    sqlite->pending = pending;
+    sqlite->pending = gs_pending_new();
     error = open_database(sqlite, resolved, is_restoring, problem);
     if (error != 0) {
         sqlite_close(&sqlite->base);

@@ -5,23 +5,14 @@
 static int run(struct gs_sqlite *sqlite, enum gs_sqlite_statement which, const struct gs_keep_state *state,
                const struct gs_piece *piece) {
     sqlite3_stmt *statement = sqlite->statements[which];
-    int result =
-        sqlite3_bind_text(statement, 1, (const char *)state->type.bytes, (int)state->type.length, SQLITE_STATIC);
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_text(statement, 2, (const char *)state->id.bytes, (int)state->id.length, SQLITE_STATIC);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_int64(statement, 3, (int64_t)state->version);
-    }
+    int result = gs_sqlite_bind_key(statement, state->type, state->id, state->version);
     if (result == SQLITE_OK && piece != NULL) {
         result = sqlite3_bind_blob(statement, 4, piece->hash, sizeof piece->hash, SQLITE_STATIC);
     }
     if (result == SQLITE_OK && piece != NULL && which == GS_SQLITE_PIECE_ADD) {
         result = sqlite3_bind_blob64(statement, 5, piece->bytes.bytes, piece->bytes.length, SQLITE_STATIC);
     }
-    result = result == SQLITE_OK ? gs_sqlite_run(sqlite, which) : result;
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
-    return result;
+    return gs_sqlite_execute(statement, result);
 }
 
 struct adding {

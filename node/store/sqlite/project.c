@@ -10,7 +10,6 @@
 #include "node/store/index/projection.h"
 #include "node/store/reason.h"
 #include "node/store/sqlite/impl.h"
-#include "node/store/sqlite/values.h"
 
 #include <string.h>
 
@@ -46,12 +45,7 @@ static int store(void *context, uint64_t handle, uint64_t version, const struct 
 
 static int add_origin(struct slice *slice, const gs_origin *origin, uint32_t *ret_number) {
     sqlite3_stmt *add = slice->sqlite->statements[GS_SQLITE_ORIGIN_ADD];
-    int result = sqlite3_bind_blob(add, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(add);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    gs_sqlite_release(add);
+    const int result = gs_sqlite_execute(add, sqlite3_bind_blob(add, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC));
     *ret_number = (uint32_t)sqlite3_last_insert_rowid(slice->sqlite->db);
     return fail(slice, result);
 }
@@ -63,10 +57,8 @@ static int find_origin(void *context, const gs_origin *origin, uint32_t *ret_num
         *ret_number = slice->origin_number;
         return 0;
     }
-    int result = sqlite3_bind_blob(find, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(find);
-    }
+    const int result =
+        gs_sqlite_advance(find, sqlite3_bind_blob(find, 1, origin->bytes, GS_ORIGIN_SIZE, SQLITE_STATIC));
     int64_t number = result == SQLITE_ROW ? sqlite3_column_int64(find, 0) : 0;
     gs_sqlite_release(find);
     slice->origin = *origin;
@@ -89,13 +81,7 @@ static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_
     sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_STATE_BEFORE];
     const struct gs_projection_sink sink = {.context = slice, .origin = find_origin};
     struct gs_kept_state kept = {0};
-    int result = gs_sqlite_bind_names(find, type, id);
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_int64(find, 3, (int64_t)slice->position);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(find);
-    }
+    const int result = gs_sqlite_advance(find, gs_sqlite_bind_key(find, type, id, slice->position));
     int error = result == SQLITE_ROW    ? gs_sqlite_state_load(find, type, id, &kept)
                 : result == SQLITE_DONE ? 0
                                         : fail(slice, result);
@@ -111,13 +97,10 @@ static int load_from_state(struct slice *slice, struct gs_slice type, struct gs_
 static int load_row(struct slice *slice, struct gs_slice type, struct gs_slice id, uint64_t handle,
                     uint64_t *ret_version, struct gs_version_vector *ret_vector) {
     sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_AGGREGATE_FIND];
-    int result = gs_sqlite_bind_names(find, type, id);
+    int result = gs_sqlite_advance(find, gs_sqlite_bind_names(find, type, id));
     int error = 0;
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(find);
-    }
     if (result == SQLITE_ROW) {
-        struct gs_slice vector = gs_slice_make(sqlite3_column_blob(find, 2), (size_t)sqlite3_column_bytes(find, 2));
+        struct gs_slice vector = gs_sqlite_bytes(find, 2);
         gs_pending_set_number(slice->sqlite->pending, handle, (uint64_t)sqlite3_column_int64(find, 0));
         *ret_version = (uint64_t)sqlite3_column_int64(find, 1);
         error = gs_version_vector_read(&vector, ret_vector);
@@ -163,12 +146,7 @@ static int add_versions(void *context, uint64_t position, struct gs_slice list) 
         result = list.length > 0 ? sqlite3_bind_blob(add, 2, list.bytes, (int)list.length, SQLITE_STATIC)
                                  : sqlite3_bind_zeroblob(add, 2, 0);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(add);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    gs_sqlite_release(add);
-    return fail(slice, result);
+    return fail(slice, gs_sqlite_execute(add, result));
 }
 
 static int load_positions(struct gs_sqlite *sqlite) {
@@ -189,11 +167,9 @@ static int load_positions(struct gs_sqlite *sqlite) {
 /* The list is borrowed from the statement, which the caller releases. */
 static int find_earlier_list(struct slice *slice, struct gs_slice *ret_list) {
     sqlite3_stmt *find = slice->sqlite->statements[GS_SQLITE_VERSIONS_FIND];
-    int result = sqlite3_bind_int64(find, 1, (int64_t)slice->position);
-    result = result == SQLITE_OK ? sqlite3_step(find) : result;
+    const int result = gs_sqlite_advance(find, sqlite3_bind_int64(find, 1, (int64_t)slice->position));
     if (result == SQLITE_ROW) {
-        const void *bytes = sqlite3_column_blob(find, 0);
-        *ret_list = gs_slice_make(bytes, (size_t)sqlite3_column_bytes(find, 0));
+        *ret_list = gs_sqlite_bytes(find, 0);
     }
     return result == SQLITE_ROW || result == SQLITE_DONE ? 0 : fail(slice, result);
 }
@@ -202,10 +178,7 @@ static int project_row(struct slice *slice, struct gs_projection *projection, ui
     sqlite3_stmt *row = slice->sqlite->statements[GS_SQLITE_ROW];
     struct gs_log_row loaded;
     slice->position = position;
-    int result = sqlite3_bind_int64(row, 1, (int64_t)position);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(row);
-    }
+    const int result = gs_sqlite_advance(row, sqlite3_bind_int64(row, 1, (int64_t)position));
     int error = 0;
     if (result == SQLITE_ROW) {
         struct gs_buffer room = {0};

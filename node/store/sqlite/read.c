@@ -62,10 +62,7 @@ static int step_origin(sqlite3_stmt *statement, const gs_origin *origin, uint64_
     if (result == SQLITE_OK) {
         result = sqlite3_bind_int64(statement, 2, (int64_t)seq);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-    }
-    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
+    return gs_sqlite_fetch(statement, result);
 }
 
 static int lacking_find(void *context, const gs_origin *origin, uint64_t seq, struct gs_lacking_place *ret_place) {
@@ -88,11 +85,8 @@ static int lacking_read(void *context, const gs_origin *origin, const struct gs_
     sqlite3_stmt *statement = sqlite->statements[GS_SQLITE_ROW];
     struct gs_log_row row;
     struct gs_buffer room = {0};
-    int result = sqlite3_bind_int64(statement, 1, (int64_t)place->position);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-    }
-    int error = result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ECORRUPT : gs_sqlite_error(result);
+    int error = gs_sqlite_fetch(statement, sqlite3_bind_int64(statement, 1, (int64_t)place->position));
+    error = error == GS_ENOTFOUND ? GS_ECORRUPT : error;
     if (error == 0) {
         error = gs_sqlite_row_load(statement, &room, &row);
     }

@@ -22,8 +22,7 @@ static int step(sqlite3_stmt *statement, struct gs_slice type, struct gs_slice i
     if (result == SQLITE_OK) {
         result = sqlite3_bind_text(statement, 2, (const char *)id.bytes, (int)id.length, SQLITE_TRANSIENT);
     }
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
+    return gs_sqlite_fetch(statement, result);
 }
 
 /* Reads the version and vector that remain of the oldest state. GS_ENOTFOUND if that state precedes `position`. */
@@ -37,8 +36,7 @@ static int read_rest(struct seeding *seeding, struct gs_slice type, struct gs_sl
     gs_version_vector_close(&seeding->vector);
     error = step(seeding->find, type, id);
     if (error == 0) {
-        const void *bytes = sqlite3_column_blob(seeding->find, 1);
-        struct gs_slice stored = gs_slice_make(bytes, (size_t)sqlite3_column_bytes(seeding->find, 1));
+        struct gs_slice stored = gs_sqlite_bytes(seeding->find, 1);
         *ret_version = (uint64_t)sqlite3_column_int64(seeding->find, 0);
         return gs_version_vector_read(&stored, &seeding->vector);
     }

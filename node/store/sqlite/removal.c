@@ -8,21 +8,11 @@
 
 enum { WAL_PAGES_MAX = 256 }; /* small WAL checkpoints, because commits wait for them */
 
-/* Runs a statement without rows. `bound` is the result of preparing and binding it. */
-static int finish(sqlite3_stmt *statement, int bound) {
-    int result = bound == SQLITE_OK ? sqlite3_step(statement) : bound;
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result == SQLITE_DONE ? SQLITE_OK : result;
-}
-
 int gs_sqlite_run_on_state(sqlite3 *db, const char *sql, const struct gs_erased_state *state) {
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_prepare_v2(db, sql, -1, &statement, NULL);
-    const struct gs_slice names[] = {state->type, state->id};
-    for (int i = 0; i < 2 && result == SQLITE_OK; i++) {
-        result = sqlite3_bind_text(statement, i + 1, (const char *)names[i].bytes, (int)names[i].length, SQLITE_STATIC);
-    }
-    return finish(statement, result == SQLITE_OK ? sqlite3_bind_int64(statement, 3, (int64_t)state->version) : result);
+    result = result == SQLITE_OK ? gs_sqlite_bind_key(statement, state->type, state->id, state->version) : result;
+    return gs_sqlite_execute_once(statement, result);
 }
 
 /* Pages that a reader pins in the WAL are later moved all at once, so the removal pauses instead of adding to them. */
@@ -86,10 +76,8 @@ static int read_ledger(struct gs_store *store, uint64_t after, struct gs_keep_en
         -1, &statement, NULL);
     result = result == SQLITE_OK ? sqlite3_bind_int(statement, 1, GS_KEEP_LEDGER) : result;
     result = result == SQLITE_OK ? sqlite3_bind_int64(statement, 2, (int64_t)after) : result;
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    int error = result == SQLITE_ROW    ? take_row(statement, ret_row)
-                : result == SQLITE_DONE ? GS_ENOTFOUND
-                                        : gs_sqlite_error(result);
+    int error = gs_sqlite_fetch(statement, result);
+    error = error != 0 ? error : take_row(statement, ret_row);
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
     return error;
 }
@@ -109,7 +97,7 @@ static int update_row(struct gs_sqlite *sqlite, const void *context) {
     if (result == SQLITE_OK) {
         result = sqlite3_bind_blob64(statement, 4, entries.bytes, entries.length, SQLITE_STATIC);
     }
-    return finish(statement, result);
+    return gs_sqlite_execute_once(statement, result);
 }
 
 static int replace_ledger(struct gs_store *store, const struct gs_keep_entries *row) {

@@ -5,11 +5,7 @@
 static int load_row(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice record, struct gs_log_row *ret_row) {
     sqlite3_stmt *row = sqlite->statements[GS_SQLITE_ROW];
     struct gs_buffer room = {0};
-    int result = sqlite3_bind_int64(row, 1, (int64_t)position);
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(row);
-    }
-    int error = result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
+    int error = gs_sqlite_fetch(row, sqlite3_bind_int64(row, 1, (int64_t)position));
     if (error == 0) {
         error = gs_sqlite_row_load(row, &room, ret_row);
     }
@@ -36,12 +32,7 @@ int gs_sqlite_update_row(sqlite3 *db, const struct gs_log_row *row) {
     if (result == SQLITE_OK) {
         result = sqlite3_bind_blob64(statement, 3, row->record.bytes, row->record.length, SQLITE_STATIC);
     }
-    if (result == SQLITE_OK) {
-        result = sqlite3_step(statement);
-        result = result == SQLITE_DONE ? SQLITE_OK : result;
-    }
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result;
+    return gs_sqlite_execute_once(statement, result);
 }
 
 int gs_sqlite_replace(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice record, int *ret_result) {

@@ -7,15 +7,6 @@
  * compressing them would take more time than it saves. */
 enum { LARGE_EVENT_BYTES = 2048 };
 
-static bool load_blob(sqlite3_stmt *statement, int column, size_t size, void *ret) {
-    const void *bytes = sqlite3_column_blob(statement, column);
-    if (bytes == NULL || (size_t)sqlite3_column_bytes(statement, column) != size) {
-        return false;
-    }
-    memcpy(ret, bytes, size);
-    return true;
-}
-
 int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_buffer *room, struct gs_log_row *ret_row) {
     struct gs_log_row row = {
         .position = (uint64_t)sqlite3_column_int64(statement, 0),
@@ -24,13 +15,12 @@ int gs_sqlite_row_load(sqlite3_stmt *statement, struct gs_buffer *room, struct g
     };
     uint8_t stored[GS_LOG_CHECKSUM_SIZE];
     uint8_t computed[GS_LOG_CHECKSUM_SIZE];
-    if (!load_blob(statement, 1, sizeof row.origin.bytes, row.origin.bytes) ||
-        !load_blob(statement, 4, sizeof stored, stored)) {
+    if (!gs_sqlite_copy(statement, 1, sizeof row.origin.bytes, row.origin.bytes) ||
+        !gs_sqlite_copy(statement, 4, sizeof stored, stored)) {
         return GS_ECORRUPT;
     }
-    const void *record = sqlite3_column_blob(statement, 5);
-    row.record = gs_slice_make(record, (size_t)sqlite3_column_bytes(statement, 5));
-    if (record == NULL) {
+    row.record = gs_sqlite_bytes(statement, 5);
+    if (row.record.bytes == NULL) {
         return GS_ECORRUPT;
     }
     gs_log_row_checksum(&row, computed);

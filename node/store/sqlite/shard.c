@@ -7,13 +7,13 @@ int gs_sqlite_read_shard(struct gs_store *store, struct gs_shard *ret_shard) {
     sqlite3_stmt *statement = NULL;
     int result =
         sqlite3_prepare_v2(gs_sqlite_of(store)->db, "SELECT shard_index, shard_count FROM shard", -1, &statement, NULL);
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    if (result == SQLITE_ROW) {
+    const int error = gs_sqlite_fetch(statement, result);
+    if (error == 0) {
         *ret_shard = (struct gs_shard){.index = (uint32_t)sqlite3_column_int(statement, 0),
                                        .count = (uint32_t)sqlite3_column_int(statement, 1)};
     }
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
+    return error;
 }
 
 int gs_sqlite_write_shard(struct gs_store *store, struct gs_shard shard) {

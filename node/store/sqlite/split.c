@@ -30,12 +30,10 @@ static int read_part(struct gs_store *store, uint64_t number, struct gs_split_pa
     sqlite3_stmt *statement = NULL;
     int result = sqlite3_prepare_v2(db, "SELECT path, bytes FROM split_files WHERE part = ?1", -1, &statement, NULL);
     result = result == SQLITE_OK ? sqlite3_bind_int64(statement, 1, (int64_t)number) : result;
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    int error = result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
-    if (result == SQLITE_ROW) {
-        const void *bytes = sqlite3_column_blob(statement, 1);
-        error = gs_split_row_load_part((const char *)sqlite3_column_text(statement, 0),
-                                       gs_slice_make(bytes, (size_t)sqlite3_column_bytes(statement, 1)), part);
+    int error = gs_sqlite_fetch(statement, result);
+    if (error == 0) {
+        error = gs_split_row_load_part((const char *)sqlite3_column_text(statement, 0), gs_sqlite_bytes(statement, 1),
+                                       part);
     }
     (void)sqlite3_finalize(statement); /* repeats the error of the step */
     return error;
@@ -71,9 +69,7 @@ static int add_part(struct gs_store *store, uint64_t number, const struct gs_spl
     if (result == SQLITE_OK) {
         result = sqlite3_bind_blob64(statement, 3, part->bytes.bytes, part->bytes.length, SQLITE_STATIC);
     }
-    result = result == SQLITE_OK ? sqlite3_step(statement) : result;
-    (void)sqlite3_finalize(statement); /* repeats the error of the step */
-    return gs_sqlite_end_write(sqlite, result == SQLITE_DONE ? SQLITE_OK : result);
+    return gs_sqlite_end_write(sqlite, gs_sqlite_execute_once(statement, result));
 }
 
 const struct gs_split_methods gs_sqlite_split = {

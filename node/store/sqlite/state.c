@@ -12,18 +12,11 @@ static int apply_patch(sqlite3 *db, struct gs_slice type, struct gs_slice id, st
                        struct gs_kept_state *state) {
     sqlite3_stmt *find = NULL;
     int result = sqlite3_prepare_v2(db, GS_SQLITE_BODY, -1, &find, NULL);
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_text(find, 1, (const char *)type.bytes, (int)type.length, SQLITE_STATIC);
-    }
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_text(find, 2, (const char *)id.bytes, (int)id.length, SQLITE_STATIC);
-    }
-    result = result == SQLITE_OK ? sqlite3_bind_int64(find, 3, (int64_t)state->version) : result;
+    result = result == SQLITE_OK ? gs_sqlite_bind_key(find, type, id, state->version) : result;
     result = result == SQLITE_OK ? sqlite3_step(find) : result;
     int error = result == SQLITE_DONE ? GS_ECORRUPT : gs_sqlite_error(result);
     if (result == SQLITE_ROW) {
-        const void *body = sqlite3_column_blob(find, 0);
-        error = gs_state_row_read(gs_slice_make(body, (size_t)sqlite3_column_bytes(find, 0)), patch, &state->state);
+        error = gs_state_row_read(gs_sqlite_bytes(find, 0), patch, &state->state);
     }
     (void)sqlite3_finalize(find); /* repeats the error of the step */
     return error;

@@ -29,12 +29,9 @@ static int list(struct gs_store *store, const struct gs_state_key *from, struct 
     sqlite3_stmt *rows = NULL;
     int result = query(gs_sqlite_of(store)->db, sql, from, &rows);
     for (int i = 0; result == SQLITE_ROW && i < GS_STATE_PAGE_KEYS; i++) {
-        const unsigned char *type = sqlite3_column_text(rows, 0);
-        const unsigned char *id = sqlite3_column_text(rows, 1);
-        gs_state_page_add(page,
-                          &(struct gs_state_key){.type = gs_slice_make(type, (size_t)sqlite3_column_bytes(rows, 0)),
-                                                 .id = gs_slice_make(id, (size_t)sqlite3_column_bytes(rows, 1)),
-                                                 .version = (uint64_t)sqlite3_column_int64(rows, 2)});
+        gs_state_page_add(page, &(struct gs_state_key){.type = gs_sqlite_text(rows, 0),
+                                                       .id = gs_sqlite_text(rows, 1),
+                                                       .version = (uint64_t)sqlite3_column_int64(rows, 2)});
         result = sqlite3_step(rows);
     }
     (void)sqlite3_finalize(rows); /* repeats the error of the step */

@@ -6,29 +6,15 @@
  * pages, and reads all of them whenever a search passes the key. */
 enum { INLINE_MAX = 768 };
 
-static int bind_key(sqlite3_stmt *statement, const struct gs_keep_state *state, uint64_t version) {
-    int result =
-        sqlite3_bind_text(statement, 1, (const char *)state->type.bytes, (int)state->type.length, SQLITE_STATIC);
-    if (result == SQLITE_OK) {
-        result = sqlite3_bind_text(statement, 2, (const char *)state->id.bytes, (int)state->id.length, SQLITE_STATIC);
-    }
-    return result == SQLITE_OK ? sqlite3_bind_int64(statement, 3, (int64_t)version) : result;
-}
-
 static int release(sqlite3_stmt *statement, int result) {
-    (void)sqlite3_reset(statement);          /* repeats the error of the step */
-    (void)sqlite3_clear_bindings(statement); /* always SQLITE_OK; the bound bytes end here */
+    gs_sqlite_release(statement);
     return result == SQLITE_DONE || result == SQLITE_ROW ? SQLITE_OK : result;
-}
-
-static int run(sqlite3_stmt *statement, int bound) {
-    return release(statement, bound == SQLITE_OK ? sqlite3_step(statement) : bound);
 }
 
 static int find_versions(struct gs_sqlite *sqlite, const struct gs_keep_state *state,
                          uint64_t stored[GS_STATE_ROW_VERSIONS]) {
     sqlite3_stmt *find = sqlite->statements[GS_SQLITE_STATE_VERSIONS];
-    int result = bind_key(find, state, state->version);
+    int result = gs_sqlite_bind_key(find, state->type, state->id, state->version);
     for (int i = 0; i < GS_STATE_ROW_VERSIONS && (result == SQLITE_OK || result == SQLITE_ROW); i++) {
         result = sqlite3_step(find);
         stored[i] = result == SQLITE_ROW ? (uint64_t)sqlite3_column_int64(find, 0) : 0;
@@ -38,7 +24,7 @@ static int find_versions(struct gs_sqlite *sqlite, const struct gs_keep_state *s
 
 static int drop_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t version) {
     sqlite3_stmt *drop = sqlite->statements[GS_SQLITE_STATE_DROP];
-    return run(drop, bind_key(drop, state, version));
+    return gs_sqlite_execute(drop, gs_sqlite_bind_key(drop, state->type, state->id, version));
 }
 
 static int make_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t replaced,
@@ -47,12 +33,11 @@ static int make_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state,
     struct gs_slice body = {0};
     int result = SQLITE_OK;
     if (replaced > 0 && gs_state_row_has_body(state, INLINE_MAX)) {
-        result = bind_key(find, state, replaced);
+        result = gs_sqlite_bind_key(find, state->type, state->id, replaced);
         result = result == SQLITE_OK ? sqlite3_step(find) : result;
     }
     if (result == SQLITE_ROW) {
-        body.bytes = sqlite3_column_blob(find, 0);
-        body.length = body.bytes != NULL ? (size_t)sqlite3_column_bytes(find, 0) : 0;
+        body = gs_sqlite_bytes(find, 0);
     }
     gs_state_row_make(state, INLINE_MAX, body, row);
     return release(find, result);
@@ -63,7 +48,7 @@ static int put_row(sqlite3_stmt *put, const struct gs_keep_state *state, const s
                    int64_t number) {
     const void *stored = row->stored.length > 0 ? (const void *)row->stored.bytes : "";
     const int results[] = {
-        bind_key(put, state, state->version),
+        gs_sqlite_bind_key(put, state->type, state->id, state->version),
         sqlite3_bind_int64(put, 4, (int64_t)state->position),
         sqlite3_bind_int64(put, 5, (int64_t)state->updated),
         sqlite3_bind_blob(put, 6, row->hash, sizeof row->hash, SQLITE_STATIC),
@@ -75,7 +60,7 @@ static int put_row(sqlite3_stmt *put, const struct gs_keep_state *state, const s
     for (size_t i = 0; i < sizeof results / sizeof results[0] && bound == SQLITE_OK; i++) {
         bound = results[i];
     }
-    return run(put, bound);
+    return gs_sqlite_execute(put, bound);
 }
 
 static int write_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state, uint64_t replaced,
@@ -88,7 +73,8 @@ static int write_row(struct gs_sqlite *sqlite, const struct gs_keep_state *state
     int64_t body = 0;
     if (result == SQLITE_OK && row->new_body.length > 0) {
         sqlite3_stmt *add = sqlite->statements[GS_SQLITE_BODY_ADD];
-        result = run(add, sqlite3_bind_blob64(add, 1, row->new_body.bytes, row->new_body.length, SQLITE_STATIC));
+        result = gs_sqlite_execute(
+            add, sqlite3_bind_blob64(add, 1, row->new_body.bytes, row->new_body.length, SQLITE_STATIC));
         body = sqlite3_last_insert_rowid(sqlite->db);
     }
     return result == SQLITE_OK ? put_row(sqlite->statements[GS_SQLITE_STATE_ADD], state, row, body) : result;
@@ -113,9 +99,9 @@ int gs_sqlite_marks_write(struct gs_sqlite *sqlite, const struct gs_keep_state *
     sqlite3_stmt *update = sqlite->statements[GS_SQLITE_MARKS_UPDATE];
     uint8_t marks[GS_KEPT_MARKS_MAX];
     const size_t size = state->marks.known ? gs_kept_marks_write(state, marks) : 0;
-    int result = bind_key(update, state, state->version);
+    int result = gs_sqlite_bind_key(update, state->type, state->id, state->version);
     result =
         result == SQLITE_OK ? sqlite3_bind_blob(update, 4, state->hash, sizeof state->hash, SQLITE_STATIC) : result;
     result = result == SQLITE_OK ? sqlite3_bind_blob(update, 5, marks, (int)size, SQLITE_STATIC) : result;
-    return run(update, result);
+    return gs_sqlite_execute(update, result);
 }

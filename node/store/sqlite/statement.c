@@ -65,21 +65,7 @@ static const char *const texts[GS_SQLITE_STATEMENT_COUNT] = {
 };
 
 int gs_sqlite_prepare(struct gs_sqlite *sqlite) {
-    for (int i = 0; i < GS_SQLITE_STATEMENT_COUNT; i++) {
-        int result =
-            sqlite3_prepare_v3(sqlite->db, texts[i], -1, SQLITE_PREPARE_PERSISTENT, &sqlite->statements[i], NULL);
-        if (result != SQLITE_OK) {
-            return result;
-        }
-    }
-    return SQLITE_OK;
-}
-
-void gs_sqlite_finalize(struct gs_sqlite *sqlite) {
-    for (int i = 0; i < GS_SQLITE_STATEMENT_COUNT; i++) {
-        (void)sqlite3_finalize(sqlite->statements[i]); /* repeats the error of the last step */
-        sqlite->statements[i] = NULL;
-    }
+    return gs_sqlite_prepare_all(sqlite->db, texts, sqlite->statements, GS_SQLITE_STATEMENT_COUNT);
 }
 
 int gs_sqlite_run(struct gs_sqlite *sqlite, enum gs_sqlite_statement statement) {
@@ -101,6 +87,11 @@ int gs_sqlite_error(int result) {
     default:
         return GS_EIO;
     }
+}
+
+int gs_sqlite_fetch(sqlite3_stmt *statement, int bound) {
+    const int result = gs_sqlite_advance(statement, bound);
+    return result == SQLITE_ROW ? 0 : result == SQLITE_DONE ? GS_ENOTFOUND : gs_sqlite_error(result);
 }
 
 int gs_sqlite_spare_index(struct gs_sqlite *sqlite, int result) {

@@ -1,7 +1,6 @@
 #include "node/store/log/truncate.h"
 #include "node/store/failpoint.h"
 #include "node/store/sqlite/impl.h"
-#include "node/store/sqlite/values.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -49,14 +48,8 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
 static int run(struct step *step, enum gs_sqlite_statement which, const struct gs_slice *type,
                const struct gs_slice *id, const uint64_t numbers[2], int count, bool *ret_found, uint64_t *ret_number) {
     sqlite3_stmt *statement = step->sqlite->statements[which];
-    int at = 1;
-    int result = SQLITE_OK;
-    if (type != NULL) {
-        result = sqlite3_bind_text(statement, at++, (const char *)type->bytes, (int)type->length, SQLITE_STATIC);
-    }
-    if (type != NULL && result == SQLITE_OK) {
-        result = sqlite3_bind_text(statement, at++, (const char *)id->bytes, (int)id->length, SQLITE_STATIC);
-    }
+    int at = type != NULL ? 3 : 1;
+    int result = type != NULL ? gs_sqlite_bind_names(statement, *type, *id) : SQLITE_OK;
     for (int i = 0; i < count && result == SQLITE_OK; i++) {
         result = sqlite3_bind_int64(statement, at++, (int64_t)numbers[i]);
     }
