@@ -35,12 +35,10 @@ struct exporting {
 
 static int ask_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-static int export_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+static int export_page(struct gs_request *request, struct gs_response *response, struct gs_fault *) {
     struct exporting *exporting = request->state;
-    struct gs_command *command = gs_step_result(request);
-    const struct gs_timers_result *page = &command->result.timers;
-    int error = gs_command_fault(command, fault);
-    for (uint32_t i = 0; error == 0 && i < page->count; i++) {
+    const struct gs_timers_result *page = &gs_step_result(request)->result.timers;
+    for (uint32_t i = 0; i < page->count; i++) {
         if (gs_principal_covers(request->principal, page->items[i].type, page->items[i].id)) {
             if (!exporting->is_open) {
                 gs_json_array(&response->body, "timers");
@@ -49,23 +47,22 @@ static int export_page(struct gs_request *request, struct gs_response *response,
             gs_render_timer(&page->items[i], &response->body);
         }
     }
-    const bool continues = error == 0 && page->next.length > 0;
+    const bool continues = page->next.length > 0;
     if (continues) {
         exporting->page.after = gs_text_copy(&request->arena, page->next);
     } else if (exporting->is_open) {
         gs_json_end_array(&response->body);
     }
-    gs_command_free(command);
-    return error == 0 && continues ? gs_step_then(request, ask_page) : error;
+    return continues ? gs_step_then(request, ask_page) : 0;
 }
 
 static int ask_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct exporting *exporting = request->state;
-    struct gs_command *command = gs_command_new(GS_COMMAND_TIMERS);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_TIMERS);
     (void)response;
     (void)fault;
     command->request.timers = exporting->page;
-    return gs_await_command(request, command, export_page);
+    return gs_await_success(request, command, export_page);
 }
 
 int gs_await_timer_export(struct gs_request *request, struct gs_timers_request filter, gs_step_fn next) {

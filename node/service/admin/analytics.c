@@ -96,16 +96,11 @@ static bool note_conflict(struct gs_insight *insight, const struct gs_conflict_i
 struct ledger_scan {
     uint64_t claimed_after; /* conflicts up to this number belong to earlier requests */
     uint64_t before;        /* the number of the last conflict read; 0: none yet */
-    struct gs_command *command;
 };
 
-static void close_scan(void *state) {
-    gs_command_free(((struct ledger_scan *)state)->command);
-}
-
 /* True if the next page may have more conflicts to count. */
-static bool note_page(struct ledger_scan *scan, struct gs_insight_feed *feed, struct gs_insight *insight) {
-    const struct gs_command *command = scan->command;
+static bool note_page(struct ledger_scan *scan, const struct gs_command *command, struct gs_insight_feed *feed,
+                      struct gs_insight *insight) {
     uint64_t *counted = gs_insight_feed_conflict(feed);
     uint64_t since_ms = gs_windows_begin(GS_WINDOW_DAY, gs_wall_ms());
     bool fresh = command->result.conflicts.count > 0;
@@ -125,7 +120,7 @@ static int respond_events(struct gs_request *request, struct gs_response *respon
     struct gs_insight_query question = read_question(request);
     struct gs_insight_feed *feed = gs_gateway_insight(request->service->gateway);
     struct gs_insight *insight = gs_insight_feed_lock(feed);
-    bool more = note_page(request->state, feed, insight);
+    bool more = note_page(request->state, gs_step_result(request), feed, insight);
     question.now_ms = gs_wall_ms();
     int error = !more && gs_insight_write_events(insight, &question, &response->body) != 0 ? GS_ENOMEM : 0;
     gs_insight_feed_unlock(feed);
@@ -142,15 +137,13 @@ static int ask_conflicts(struct gs_request *request, struct gs_response *respons
     struct ledger_scan *scan = request->state;
     (void)response;
     (void)fault;
-    gs_command_free(scan->command);
-    scan->command = gs_command_new(GS_COMMAND_CONFLICTS);
-    struct gs_command *command = scan->command;
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_CONFLICTS);
     command->request.conflicts.before = scan->before;
     command->request.conflicts.limit = scan->before == 0 ? 1 : PAGE; /* usually there is no new conflict */
     return gs_await_success(request, command, after_conflicts);
 }
 
 int gs_handle_get_event_analytics(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    gs_step_state(request, sizeof(struct ledger_scan), close_scan);
+    gs_step_state(request, sizeof(struct ledger_scan), NULL);
     return ask_conflicts(request, response, fault);
 }

@@ -24,7 +24,6 @@ enum {
 struct draining {
     struct gs_drain_request asked;
     uint64_t began_ms;
-    struct gs_command *command; /* owned; the latest one */
 };
 
 static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
@@ -37,7 +36,7 @@ static bool is_published(const struct gs_request *request, const struct gs_drain
 }
 
 static int respond(const struct gs_request *request, const struct draining *draining, struct gs_response *response) {
-    const struct gs_drain_reports *drains = &draining->command->result.drain.drains;
+    const struct gs_drain_reports *drains = &gs_step_result(request)->result.drain.drains;
     response->status = 200;
     if (draining->asked.ends) {
         gs_json_object(&response->body, NULL);
@@ -55,7 +54,7 @@ static int respond(const struct gs_request *request, const struct draining *drai
 
 static int examine(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct draining *draining = request->state;
-    const struct gs_drain_result *result = &draining->command->result.drain;
+    const struct gs_drain_result *result = &gs_step_result(request)->result.drain;
     const uint64_t waited_ms = gs_mono_ms() - draining->began_ms;
     const bool is_over = waited_ms >= WAIT_MS;
     if (result->stage == GS_DRAIN_CANCELED) {
@@ -82,18 +81,13 @@ static int examine(struct gs_request *request, struct gs_response *response, str
 static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct draining *draining = request->state;
     (void)response, (void)fault;
-    gs_command_free(draining->command);
-    draining->command = gs_command_new(GS_COMMAND_DRAIN);
-    draining->command->request.drain = draining->asked;
-    return gs_await_success(request, draining->command, examine);
-}
-
-static void close_draining(void *state) {
-    gs_command_free(((struct draining *)state)->command);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_DRAIN);
+    command->request.drain = draining->asked;
+    return gs_await_success(request, command, examine);
 }
 
 static int start(struct gs_request *request, struct gs_drain_request asked) {
-    struct draining *draining = gs_step_state(request, sizeof *draining, close_draining);
+    struct draining *draining = gs_step_state(request, sizeof *draining, NULL);
     *draining = (struct draining){.asked = asked, .began_ms = gs_mono_ms()};
     draining->asked.actor = request->principal->subject;
     return gs_step_then(request, submit);

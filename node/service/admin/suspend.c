@@ -20,7 +20,6 @@ enum {
 struct suspending {
     uint64_t began_ms;
     bool has_begun;
-    struct gs_command *command; /* owned; the latest one */
 };
 
 static int submit(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
@@ -37,7 +36,7 @@ static int fail_unfinished(const struct gs_suspension_report *suspension, struct
 
 static int examine(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct suspending *suspending = request->state;
-    const struct gs_command *command = suspending->command;
+    const struct gs_command *command = gs_step_result(request);
     const struct gs_suspension_report *suspension = &command->result.suspend.suspension;
     const uint64_t waited_ms = gs_mono_ms() - suspending->began_ms;
     const bool is_reachable = command->error == GS_ESUSPEND && strcmp(command->problem.field, "region") == 0;
@@ -64,24 +63,18 @@ static int submit(struct gs_request *request, struct gs_response *response, stru
     struct suspending *suspending = request->state;
     (void)response;
     (void)fault;
-    gs_command_free(suspending->command);
-    suspending->command = gs_command_new(GS_COMMAND_SUSPEND);
-    suspending->command->request.suspend =
-        (struct gs_suspend_request){.region = request->target.segments[1],
-                                    .actor = request->principal->subject,
-                                    .has_begun = suspending->has_begun,
-                                    .is_forced = gs_query_is(request, "force", "true"),
-                                    .is_stopped = gs_query_is(request, "stopped", "true")};
-    return gs_await_command(request, suspending->command, examine);
-}
-
-static void close_suspending(void *state) {
-    gs_command_free(((struct suspending *)state)->command);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_SUSPEND);
+    command->request.suspend = (struct gs_suspend_request){.region = request->target.segments[1],
+                                                           .actor = request->principal->subject,
+                                                           .has_begun = suspending->has_begun,
+                                                           .is_forced = gs_query_is(request, "force", "true"),
+                                                           .is_stopped = gs_query_is(request, "stopped", "true")};
+    return gs_await_command(request, command, examine);
 }
 
 int gs_handle_suspend_peer(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)fault;
-    struct suspending *suspending = gs_step_state(request, sizeof *suspending, close_suspending);
+    struct suspending *suspending = gs_step_state(request, sizeof *suspending, NULL);
     (void)response;
     *suspending = (struct suspending){.began_ms = gs_mono_ms()};
     return gs_step_then(request, submit);

@@ -39,7 +39,6 @@ static int send_sync(struct gs_request *request, struct gs_response *response, s
         gs_render_result(command, &job);
         gs_patterns_filter(request, &job);
     }
-    gs_command_free(command);
     struct gs_slice json = gs_slice_make(job.bytes, job.length);
     if (error == 0 && (over || gs_slice_compare(json, gs_slice_make(watch->shown.bytes, watch->shown.length)) != 0)) {
         gs_event_stream_add(&response->body, (struct gs_slice){0}, over ? "done" : "progress", json);
@@ -54,10 +53,10 @@ static int poll_sync(struct gs_request *request, struct gs_response *response, s
     if (response->streamed && request->woken == GS_WAKE_STOPPING) {
         return 0;
     }
-    struct gs_command *command = gs_command_new(GS_COMMAND_SYNC);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_SYNC);
     command->request.sync.ask = GS_SYNC_GET;
     command->request.sync.id = request->target.segments[1];
-    return gs_await_command(request, command, send_sync); /* which always runs, and frees the command */
+    return gs_await_command(request, command, send_sync);
 }
 
 int gs_sync_watch(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {

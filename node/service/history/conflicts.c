@@ -29,7 +29,7 @@ struct page {
     struct gs_slice actor, event_type; /* empty: any; else `look` is open */
     struct gs_look look;
     struct gs_past_records records;
-    struct gs_command *command; /* the last page of the ledger; owned */
+    struct gs_command *command; /* the last page of the ledger */
 };
 
 static bool is_by(const struct page *page, const struct gs_event *event) {
@@ -118,10 +118,9 @@ static int after_asking(struct gs_request *request, struct gs_response *response
 /* One question to the core. Who may see only some aggregates, or looks for a writer, needs more of them for a page. */
 static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page *page = request->state;
-    struct gs_command *command = gs_command_new(GS_COMMAND_CONFLICTS);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_CONFLICTS);
     (void)response;
     (void)fault;
-    gs_command_free(page->command);
     page->command = command;
     command->request.conflicts.type = page->type; /* in the request's arena, which outlives the command */
     command->request.conflicts.id = page->id;
@@ -131,10 +130,6 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
     bool passes_over = request->principal->limited || names_writer(page);
     command->request.conflicts.limit = passes_over ? GS_LEDGER_PAGE_MAX : page->limit;
     return gs_await_success(request, command, after_asking);
-}
-
-static void close_page(void *state) {
-    gs_command_free(((struct page *)state)->command);
 }
 
 static int answer(struct gs_request *request, struct page *page, struct gs_response *response, struct gs_fault *fault) {
@@ -154,7 +149,7 @@ static int answer(struct gs_request *request, struct page *page, struct gs_respo
 }
 
 int gs_handle_list_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct page *page = gs_step_state(request, sizeof *page, close_page);
+    struct page *page = gs_step_state(request, sizeof *page, NULL);
     page->type = gs_query_text(request, "type");
     return answer(request, page, response, fault);
 }
@@ -177,7 +172,7 @@ static int explain_empty_list(struct gs_request *request, struct gs_response *re
 }
 
 int gs_handle_get_state_conflicts(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct page *page = gs_step_state(request, sizeof *page, close_page);
+    struct page *page = gs_step_state(request, sizeof *page, NULL);
     int error = gs_request_aggregate(request, &page->type, &page->id, fault);
     gs_step_push(request, explain_empty_list);
     return error != 0 ? error : answer(request, page, response, fault);

@@ -265,19 +265,15 @@ static int write_items(struct gs_request *request, const struct gs_list_result *
     return error == GS_ENOMEM ? error : 0;
 }
 
-static int ask_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
-
 static int take_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     const struct listing *listing = request->state;
-    struct gs_command *command = gs_step_result(request);
-    int error = gs_command_fault(command, fault);
-    if (error == 0 && write_items(request, &command->result.list, &response->body) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
+    const struct gs_list_result *page = &gs_step_result(request)->result.list;
+    if (write_items(request, page, &response->body) != 0) {
+        return gs_fault_set(fault, GS_ENOMEM);
     }
-    bool more = error == 0 && (listing->is_full || command->result.list.next.length > 0);
-    gs_command_free(command);
+    const bool more = listing->is_full || page->next.length > 0;
     if (more && !listing->is_full && listing->scanned < LIST_SCANNED_MAX) {
-        return gs_step_then(request, ask_page);
+        return gs_await_views(request, GS_ERASURE_TYPE, listing->last, LIST_PAGE, take_page);
     }
     gs_json_end_array(&response->body);
     if (more) {
@@ -287,24 +283,13 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
     }
     gs_json_end_object(&response->body);
     response->status = 200;
-    return error;
+    return 0;
 }
 
-static int ask_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct listing *listing = request->state;
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    (void)response;
-    (void)fault;
-    command->request.list.type = gs_text_slice(GS_ERASURE_TYPE);
-    command->request.list.after = listing->last;
-    command->request.list.limit = LIST_PAGE;
-    return gs_await_command(request, command, take_page);
-}
-
-int gs_handle_list_erasures(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+int gs_handle_list_erasures(struct gs_request *request, struct gs_response *response, struct gs_fault *) {
     struct listing *listing = gs_step_state(request, sizeof *listing, NULL);
     listing->last = gs_query_text(request, "cursor");
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");
-    return ask_page(request, response, fault);
+    return gs_await_views(request, GS_ERASURE_TYPE, listing->last, LIST_PAGE, take_page);
 }

@@ -194,13 +194,8 @@ static int scan_violations(struct exporting *exporting, const struct gs_list_res
 static int ask_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
 static int take_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = gs_step_result(request);
-    int error = gs_command_fault(command, fault);
-    if (error == 0 && scan_violations(request->state, &command->result.list, &response->body) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
-    }
-    gs_command_free(command);
-    return error != 0 ? error : gs_step_then(request, ask_violations);
+    const int error = scan_violations(request->state, &gs_step_result(request)->result.list, &response->body);
+    return error != 0 ? gs_fault_set(fault, GS_ENOMEM) : gs_step_then(request, ask_violations);
 }
 
 static int ask_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
@@ -211,11 +206,7 @@ static int ask_violations(struct gs_request *request, struct gs_response *respon
         gs_json_end_array(&response->body);
         return gs_await_look(request, read_disk);
     }
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
-    command->request.list.after = exporting->violation;
-    command->request.list.limit = VIOLATIONS_AT_ONCE;
-    return gs_await_command(request, command, take_violations);
+    return gs_await_views(request, GS_VIOLATION_TYPE, exporting->violation, VIOLATIONS_AT_ONCE, take_violations);
 }
 
 /* --- state and conflicts --- */

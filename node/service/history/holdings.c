@@ -272,23 +272,18 @@ static int judge_histories(struct gs_request *request, struct gs_response *, str
 
 static int read_state(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-static int judge_state(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
+static int judge_state(struct gs_request *request, struct gs_response *, struct gs_fault *) {
     struct search *search = request->state;
     struct gs_player_item *holding = search->holdings->items[search->next++];
-    struct gs_command *command = gs_step_result(request);
-    const int error = gs_command_fault(command, fault);
-    if (error == 0) {
-        const struct gs_view *view = command->result.read.views[0];
-        const struct gs_slice json = view->exists ? view->json : gs_text_slice("{}");
-        holding->exists = view->exists;
-        holding->version = view->version;
-        holding->is_known |= view->exists || (view->version > 0 && !view->is_volatile);
-        holding->needs_deletion_only = view->is_volatile;
-        holding->is_own = belongs(search, find_type(search, holding->type), holding, gs_json_member(json, "state"));
-        (void)gs_time_parse(gs_json_string(gs_json_member(json, "updatedAt")), &holding->updated_ms);
-    }
-    gs_command_free(command);
-    return error != 0 ? error : gs_step_then(request, read_state);
+    const struct gs_view *view = gs_step_result(request)->result.read.views[0];
+    const struct gs_slice json = view->exists ? view->json : gs_text_slice("{}");
+    holding->exists = view->exists;
+    holding->version = view->version;
+    holding->is_known |= view->exists || (view->version > 0 && !view->is_volatile);
+    holding->needs_deletion_only = view->is_volatile;
+    holding->is_own = belongs(search, find_type(search, holding->type), holding, gs_json_member(json, "state"));
+    (void)gs_time_parse(gs_json_string(gs_json_member(json, "updatedAt")), &holding->updated_ms);
+    return gs_step_then(request, read_state);
 }
 
 static int read_state(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
@@ -309,10 +304,10 @@ static int read_state(struct gs_request *request, struct gs_response *, struct g
         } else if (holding->is_named || type->reader != nullptr) {
             /* An erasure must not miss that another region has just given the aggregate to another player. */
             const bool newest = request->method == GS_METHOD_POST && holding->is_known && type->is_traded;
-            struct gs_command *command = gs_command_new(GS_COMMAND_READ);
+            struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_READ);
             request->view_key = (struct gs_read_key){holding->type, holding->id};
             command->request.read = (struct gs_read_request){.keys = &request->view_key, .count = 1, .newest = newest};
-            return gs_await_command(request, command, judge_state);
+            return gs_await_success(request, command, judge_state);
         } else {
             holding->is_own = false;
         }
@@ -325,22 +320,20 @@ static int read_state(struct gs_request *request, struct gs_response *, struct g
 static int search_type(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 static int read_schema(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
 
-static int take_page(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
+static int take_page(struct gs_request *request, struct gs_response *, struct gs_fault *) {
     struct search *search = request->state;
     const struct type *type = &search->types[search->next];
-    struct gs_command *command = gs_step_result(request);
-    const int error = gs_command_fault(command, fault);
-    for (uint32_t i = 0; error == 0 && i < command->result.list.view_count; i++) {
-        const struct gs_view *view = command->result.list.views[i];
+    const struct gs_list_result *page = &gs_step_result(request)->result.list;
+    for (uint32_t i = 0; i < page->view_count; i++) {
+        const struct gs_view *view = page->views[i];
         if (search->query != BY_SCAN || is_player(search, gs_view_id(view)) ||
             (type->reader != nullptr && field_is_player(search, gs_json_member(view->json, "state"), type->reader))) {
             (void)add(search, type->name, gs_view_id(view), true);
         }
     }
-    search->after = gs_text_copy(search->arena, command->result.list.next);
+    search->after = gs_text_copy(search->arena, page->next);
     search->query += search->after.length == 0;
-    gs_command_free(command);
-    return error != 0 ? error : gs_step_then(request, search_type);
+    return gs_step_then(request, search_type);
 }
 
 static int search_type(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {
@@ -365,7 +358,7 @@ static int search_type(struct gs_request *request, struct gs_response *, struct 
         search->next++;
         return gs_step_then(request, read_schema);
     }
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_LIST);
     struct gs_list_request *list = &command->request.list;
     *list = (struct gs_list_request){.type = type->name, .after = search->after, .limit = PAGE};
     list->fields = (struct gs_view_fields){.paths = type->reader, .count = type->reader != nullptr};
@@ -381,7 +374,7 @@ static int search_type(struct gs_request *request, struct gs_response *, struct 
         list->where = &search->where;
         list->where_count = 1;
     }
-    return gs_await_command(request, command, take_page);
+    return gs_await_success(request, command, take_page);
 }
 
 static int take_schema(struct gs_request *request, struct gs_response *, struct gs_fault *fault) {

@@ -44,6 +44,12 @@ struct gs_command *gs_step_command(struct gs_request *request, enum gs_command_k
     return command;
 }
 
+struct gs_command *gs_step_loop_command(struct gs_request *request, enum gs_command_kind kind) {
+    gs_command_free(request->steps.loop_command);
+    request->steps.loop_command = gs_command_new(kind);
+    return request->steps.loop_command;
+}
+
 static void schedule(struct gs_request *request, gs_step_fn step, bool catches) {
     struct gs_steps *steps = &request->steps;
     if (step != NULL) {
@@ -358,6 +364,8 @@ static void clean_up(struct gs_request *request) {
         cleanup->close(cleanup->object);
     }
     request->steps.cleanups = NULL;
+    gs_command_free(request->steps.loop_command);
+    request->steps.loop_command = NULL;
     gs_view_release(request->view);
     request->view = NULL;
     gs_command_free(request->origins);

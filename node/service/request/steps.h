@@ -32,6 +32,9 @@ void *gs_step_state(struct gs_request *request, size_t size, void (*close)(void 
 /* Creates a command that is freed when the request's handling ends. */
 struct gs_command *gs_step_command(struct gs_request *request, enum gs_command_kind kind);
 
+/* Works like gs_step_command, but frees the command of the previous call, so that a loop does not accumulate memory. */
+struct gs_command *gs_step_loop_command(struct gs_request *request, enum gs_command_kind kind);
+
 /* Pushes `step` onto the request's stack of callbacks. It runs after the current callback, and all callbacks pushed
  * later, have succeeded. NULL schedules nothing, here and as the `next` of any function in this header. */
 void gs_step_push(struct gs_request *request, gs_step_fn step);
@@ -119,6 +122,7 @@ struct gs_steps {
     struct gs_scheduled_step scheduled[GS_STEPS_MAX];
     uint32_t count;
     struct gs_cleanup *cleanups;
+    struct gs_command *loop_command; /* owned, or NULL */
     struct gs_completion completion;
     enum gs_await_kind requested;                      /* the wait that the last step has requested */
     enum gs_await_kind waiting;                        /* the wait in progress; only the front's thread uses it */

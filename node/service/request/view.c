@@ -3,6 +3,7 @@
 #include "node/base/id_subjects.h"
 #include "node/service/access/player.h"
 #include "node/service/context.h"
+#include "node/service/request/text.h"
 
 void gs_request_set_view(struct gs_request *request, struct gs_view *view, uint8_t level) {
     gs_view_release(request->view);
@@ -59,4 +60,11 @@ int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_sl
     command->request.read.fields = *fields;
     gs_step_push(request, next);
     return gs_await_command(request, command, take_view); /* which always runs, and frees the command */
+}
+
+int gs_await_views(struct gs_request *request, const char *type, struct gs_slice after, uint32_t limit,
+                   gs_step_fn next) {
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_LIST);
+    command->request.list = (struct gs_list_request){.type = gs_text_slice(type), .after = after, .limit = limit};
+    return gs_await_success(request, command, next);
 }

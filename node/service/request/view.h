@@ -11,6 +11,11 @@
 int gs_await_view(struct gs_request *request, struct gs_slice type, struct gs_slice id,
                   const struct gs_view_fields *fields, gs_step_fn next);
 
+/* Lists up to `limit` aggregates of `type` whose ids follow `after`. `next` finds them in gs_step_result, which is a
+ * gs_step_loop_command, so `after` must not point into the previous page. */
+int gs_await_views(struct gs_request *request, const char *type, struct gs_slice after, uint32_t limit,
+                   gs_step_fn next);
+
 /* Replaces request->view, and takes over the reference. `level` is the cache level that had the view. */
 void gs_request_set_view(struct gs_request *request, struct gs_view *view, uint8_t level);
 /* Hands the reference in request->view over to the caller. */

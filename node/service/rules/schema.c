@@ -142,23 +142,11 @@ int gs_handle_get_schema(struct gs_request *request, struct gs_response *respons
     return await_schema(request, show_schema, fault);
 }
 
-static int write_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
-
-static int ask_page(struct gs_request *request, struct gs_slice after) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    command->request.list.type = gs_text_slice(GS_SCHEMA_TYPE);
-    command->request.list.after = after;
-    command->request.list.limit = PAGE;
-    return gs_await_command(request, command, write_page);
-}
-
 /* Appends a page of schemas, and asks for the next one or ends the list. */
 static int write_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    struct gs_command *command = gs_step_result(request);
+    const struct gs_list_result *page = &gs_step_result(request)->result.list;
     struct gs_buffer *out = &response->body;
-    struct gs_slice cursor = {0};
-    int error = gs_command_fault(command, fault);
-    const struct gs_list_result *page = &command->result.list;
+    int error = 0;
     for (uint32_t i = 0; error == 0 && i < page->view_count; i++) {
         struct gs_buffer item = {0};
         gs_json_object(out, NULL);
@@ -173,11 +161,7 @@ static int write_page(struct gs_request *request, struct gs_response *response, 
         gs_buffer_close(&item);
     }
     if (error == 0 && page->next.length > 0) {
-        cursor = gs_text_copy(&request->arena, page->next);
-    }
-    gs_command_free(command);
-    if (error == 0 && cursor.length > 0) {
-        return ask_page(request, cursor);
+        return gs_await_views(request, GS_SCHEMA_TYPE, gs_text_copy(&request->arena, page->next), PAGE, write_page);
     }
     gs_json_end_array(out);
     gs_json_end_object(out);
@@ -189,7 +173,7 @@ int gs_handle_list_schemas(struct gs_request *request, struct gs_response *respo
     (void)fault;
     gs_json_object(&response->body, NULL);
     gs_json_array(&response->body, "items");
-    return ask_page(request, (struct gs_slice){0});
+    return gs_await_views(request, GS_SCHEMA_TYPE, (struct gs_slice){0}, PAGE, write_page);
 }
 
 struct against {
@@ -224,35 +208,31 @@ static int take_page(struct gs_request *request, struct gs_response *response, s
     (void)response;
     const bool lacks_region = command->error == GS_EHOME || command->error == GS_ENOTLINKED;
     if (lacks_region && gs_mono_ms() + SCAN_MS < against->end_mono_ms + ABSENT_MS) {
-        gs_command_free(command);
         return gs_await_timer(request, ABSENT_RETRY_MS, scan_page);
     }
-    int error = gs_command_fault(command, fault);
-    if (error == 0 &&
-        against->after.length == 0) { /* of the first page: a later change of the schema fails the write */
-        struct gs_slice links = command->result.contradictions.links;
-        against->version = command->result.contradictions.version;
-        against->links = gs_text_copy(&request->arena, links);
+    if (command->error != 0) {
+        return gs_command_fault(command, fault);
     }
-    if (error == 0) {
-        struct gs_slice last = command->result.contradictions.last;
-        against->examined += command->result.contradictions.scanned;
-        against->found += command->result.contradictions.found;
-        against->complete = last.length == 0;
-        against->stored_in = command->result.contradictions.stored_in;
-        against->page = 2 * command->result.contradictions.scanned + 1;
-        against->page = against->page < SCANNED_AT_ONCE ? against->page : SCANNED_AT_ONCE;
-        gs_render_contradictions(&command->result.contradictions, &against->shown);
-        against->after = gs_text_copy(&request->arena, last);
+    const struct gs_contradictions_result *page = &command->result.contradictions;
+    if (against->after.length == 0) { /* of the first page: a later change of the schema fails the write */
+        against->version = page->version;
+        against->links = gs_text_copy(&request->arena, page->links);
     }
-    gs_command_free(command);
-    return error != 0 || against->complete || against->is_last ? error : gs_step_then(request, scan_page);
+    against->examined += page->scanned;
+    against->found += page->found;
+    against->complete = page->last.length == 0;
+    against->stored_in = page->stored_in;
+    against->page = 2 * page->scanned + 1;
+    against->page = against->page < SCANNED_AT_ONCE ? against->page : SCANNED_AT_ONCE;
+    gs_render_contradictions(page, &against->shown);
+    against->after = gs_text_copy(&request->arena, page->last);
+    return against->complete || against->is_last ? 0 : gs_step_then(request, scan_page);
 }
 
 /* Has the core check up to SCANNED_AT_ONCE aggregates. */
 static int scan_page(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct against *against = request->state;
-    struct gs_command *command = gs_command_new(GS_COMMAND_CONTRADICTIONS);
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_CONTRADICTIONS);
     (void)response;
     (void)fault;
     against->is_last = gs_mono_ms() >= against->end_mono_ms;

@@ -9,6 +9,7 @@
 #include "node/core/rules/rules.h"
 #include "node/history/past.h"
 #include "node/model/actor.h"
+#include "node/service/request/view.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -73,21 +74,18 @@ static int show_items(struct page *page, const struct gs_list_result *list, stru
     return 0;
 }
 
-static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault);
-
 static int take_items(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct page *page = request->state;
-    struct gs_command *command = gs_step_result(request);
+    const struct gs_list_result *list = &gs_step_result(request)->result.list;
     struct gs_buffer value = {0};
-    int error = gs_command_fault(command, fault);
-    if (error == 0 && show_items(page, &command->result.list, &value) != 0) {
-        error = gs_fault_set(fault, GS_ENOMEM);
-    }
-    bool end = command->result.list.next.length == 0;
+    const int error = show_items(page, list, &value);
     gs_buffer_close(&value);
-    gs_command_free(command);
-    if (error == 0 && !end && !page->more && page->examined < SCANNED_MAX) {
-        return gs_step_then(request, ask);
+    if (error != 0) {
+        return gs_fault_set(fault, error);
+    }
+    const bool end = list->next.length == 0;
+    if (!end && !page->more && page->examined < SCANNED_MAX) {
+        return gs_await_views(request, GS_VIOLATION_TYPE, page->last, SCANNED_AT_ONCE, take_items);
     }
     gs_json_end_array(page->out);
     if (page->more || !end) {
@@ -97,20 +95,8 @@ static int take_items(struct gs_request *request, struct gs_response *response, 
     }
     gs_json_end_object(page->out);
     response->status = 200;
-    return error;
+    return 0;
 }
-/* Asks for the next aggregates after `last`. */
-static int ask(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
-    const struct page *page = request->state;
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
-    (void)response;
-    (void)fault;
-    command->request.list.type = gs_text_slice(GS_VIOLATION_TYPE);
-    command->request.list.after = page->last;
-    command->request.list.limit = SCANNED_AT_ONCE;
-    return gs_await_command(request, command, take_items);
-}
-
 /* Returns where a page begins: after its cursor, or before the first violation at a given time. */
 static struct gs_slice begin_after(struct gs_request *request) {
     struct gs_slice cursor = gs_query_text(request, "cursor");
@@ -125,11 +111,11 @@ static struct gs_slice begin_after(struct gs_request *request) {
     return gs_text_copy(&request->arena, name);
 }
 
-int gs_handle_list_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
+int gs_handle_list_violations(struct gs_request *request, struct gs_response *response, struct gs_fault *) {
     struct page *page = gs_step_state(request, sizeof *page, NULL);
     *page = (struct page){.request = request, .out = &response->body, .limit = gs_query_uint(request, "limit")};
     page->last = begin_after(request);
     gs_json_object(page->out, NULL);
     gs_json_array(page->out, "items");
-    return ask(request, response, fault);
+    return gs_await_views(request, GS_VIOLATION_TYPE, page->last, SCANNED_AT_ONCE, take_items);
 }

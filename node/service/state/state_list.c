@@ -28,8 +28,8 @@ static void copy_where(const struct gs_target *target, struct gs_command *comman
 }
 
 /* Builds the request's command. */
-static struct gs_command *make_command(const struct gs_request *request, struct gs_slice type) {
-    struct gs_command *command = gs_command_new(GS_COMMAND_LIST);
+static struct gs_command *make_command(struct gs_request *request, struct gs_slice type) {
+    struct gs_command *command = gs_step_loop_command(request, GS_COMMAND_LIST);
     command->request.list.limit = (uint32_t)gs_query_uint(request, "limit");
     command->request.list.fields = request->fields;
     command->request.list.count_only = gs_query_is(request, "count", "true");
@@ -47,7 +47,6 @@ struct listing {
     struct gs_slice type;
     uint64_t end_ms;      /* the deadline of the wait for an index */
     atomic_uint *waiters; /* not NULL while the request is counted in it */
-    struct gs_command *command;
 };
 
 static void close_listing(void *state) {
@@ -55,7 +54,6 @@ static void close_listing(void *state) {
     if (listing->waiters != NULL) {
         atomic_fetch_sub(listing->waiters, 1);
     }
-    gs_command_free(listing->command);
 }
 
 static bool may_wait_for_index(struct gs_long_waits *waits, struct listing *listing) {
@@ -89,7 +87,7 @@ static int check_size(const struct gs_command *command, struct gs_problem *probl
 
 static int respond(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct listing *listing = request->state;
-    const struct gs_command *command = listing->command;
+    const struct gs_command *command = gs_step_result(request);
     if (command->error == GS_EINDEXING && may_wait_for_index(gs_request_long_waits(request), listing)) {
         gs_step_time_as(request, GS_TIMING_LOAD);
         return gs_await_timer(request, INDEX_POLL_MS, ask);
@@ -111,9 +109,7 @@ static int ask(struct gs_request *request, struct gs_response *response, struct 
     struct listing *listing = request->state;
     (void)response;
     (void)fault;
-    gs_command_free(listing->command);
-    listing->command = make_command(request, listing->type);
-    return gs_await_command(request, listing->command, respond);
+    return gs_await_command(request, make_command(request, listing->type), respond);
 }
 
 int gs_handle_list_states(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
