@@ -166,16 +166,6 @@ static void put_entry(const struct gs_audit_row *row, struct gs_buffer *rows) {
     gs_pg_put_int8(rows, row->count);
 }
 
-static int run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters, bool *ret_any) {
-    PGresult *result = NULL;
-    int error = gs_pg_link_run(link, name, parameters, &result);
-    if (error == 0 && ret_any != NULL) {
-        *ret_any = strcmp(PQcmdTuples(result), "0") != 0;
-    }
-    PQclear(result);
-    return error;
-}
-
 static int write_coverage(struct postgres_engine *engine) {
     const struct gs_audit_coverage *coverage = engine->base.coverage;
     struct gs_pg_parameters parameters = {.count = 0};
@@ -183,21 +173,20 @@ static int write_coverage(struct postgres_engine *engine) {
         return 0;
     }
     gs_pg_add_number(&parameters, coverage->clock);
-    gs_pg_add_bytes(&parameters, coverage->spans.length > 0 ? (const void *)coverage->spans.bytes : "",
-                    coverage->spans.length);
-    return run(&engine->link, "set_coverage", &parameters, NULL);
+    gs_pg_add_slice(&parameters, gs_slice_make(coverage->spans.bytes, coverage->spans.length));
+    return gs_pg_link_run(&engine->link, "set_coverage", &parameters, NULL);
 }
 
 static int write_transaction(struct postgres_engine *engine, uint64_t batch, struct gs_buffer *entries,
                              const struct sums *sums) {
     struct gs_pg_link *link = &engine->link;
-    struct gs_pg_parameters number = {.count = 0};
-    bool is_new = false;
-    gs_pg_add_number(&number, batch);
+    PGresult *begun = NULL;
     int error = gs_pg_link_command(link, "BEGIN; SET LOCAL plan_cache_mode = force_generic_plan");
     if (error == 0) {
-        error = run(link, "begin_batch", &number, &is_new);
+        error = gs_pg_run_numbers(link, "begin_batch", &batch, 1, &begun);
     }
+    const bool is_new = error == 0 && strcmp(PQcmdTuples(begun), "0") != 0;
+    PQclear(begun);
     if (error == 0 && is_new) {
         error = gs_pg_copy(link,
                            "COPY audit_log (time, last, kind, subject, address, action, target, status, code, "
@@ -205,7 +194,7 @@ static int write_transaction(struct postgres_engine *engine, uint64_t batch, str
                            entries);
     }
     if (error == 0 && is_new && sums->count > 0) {
-        error = run(link, "add_sums", &sums->parameters, NULL);
+        error = gs_pg_link_run(link, "add_sums", &sums->parameters, NULL);
     }
     error = error != 0 ? error : write_coverage(engine);
     return error == 0 ? gs_pg_link_command(link, "COMMIT") : error;
@@ -295,10 +284,8 @@ static bool build_indexes(struct postgres_engine *engine) {
 
 /* Runs a statement that takes one number and returns one. */
 static int call(struct gs_pg_link *link, const char *name, uint64_t argument, uint64_t *ret_number) {
-    struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
-    gs_pg_add_number(&parameters, argument);
-    const int error = gs_pg_link_run(link, name, &parameters, &result);
+    const int error = gs_pg_run_numbers(link, name, &argument, 1, &result);
     if (error == 0) {
         *ret_number = gs_pg_number(result, 0, 0);
     }
@@ -382,8 +369,7 @@ static int connect(struct postgres_engine *engine) {
     }
     engine->trimmed_ms = 0;
     gs_audit_writer_forget(&engine->writer); /* the server may be a standby that lacks the last commits */
-    int error = gs_pg_link_open(link, engine->url, "globalstate audit");
-    error = error != 0 ? error : gs_pg_session_check(link);
+    int error = gs_pg_session_open(link, engine->url, "globalstate audit");
     error = error != 0 ? error : gs_pg_layout_read(link);
     error = error != 0 ? error : gs_pg_link_command(link, "SET plan_cache_mode = force_custom_plan; SET jit = off");
     engine->layout = link->is_compact ? &compact : &plain;
@@ -410,10 +396,9 @@ static int write_rows(struct gs_audit_engine *base, const struct gs_audit_row *f
 static int read_coverage(struct gs_audit_engine *base, struct gs_audit_coverage *ret_coverage) {
     struct gs_pg_link link = {.is_derived = true, .fails_fast = base->fails_fast};
     PGresult *rows = NULL;
-    int error = gs_pg_link_open(&link, engine_of(base)->url, "globalstate audit");
-    error = error != 0 ? error : gs_pg_session_check(&link);
+    int error = gs_pg_session_open(&link, engine_of(base)->url, "globalstate audit");
     error = error != 0 ? error : gs_pg_link_prepare(&link, "", "SELECT clock, spans FROM audit_coverage");
-    error = error != 0 ? error : gs_pg_link_run(&link, "", &(struct gs_pg_parameters){0}, &rows);
+    error = error != 0 ? error : gs_pg_link_run(&link, "", NULL, &rows);
     if (error == 0 && PQntuples(rows) > 0) {
         ret_coverage->clock = gs_pg_number(rows, 0, 0);
         gs_buffer_append(&ret_coverage->spans, PQgetvalue(rows, 0, 1), (size_t)PQgetlength(rows, 0, 1));
@@ -453,10 +438,6 @@ static void show(const PGresult *rows, int row, struct gs_buffer *out) {
     gs_audit_show(&shown, out);
 }
 
-static void add_text(struct gs_pg_parameters *parameters, struct gs_slice text) {
-    gs_pg_add_bytes(parameters, text.length > 0 ? (const void *)text.bytes : "", text.length);
-}
-
 /* What is no text is in no row, and PostgreSQL would refuse the question. */
 static bool is_text(struct gs_slice text) {
     return text.length == 0 || (gs_utf8_valid(text.bytes, text.length) && memchr(text.bytes, 0, text.length) == NULL);
@@ -480,12 +461,12 @@ static int show_rows(struct postgres_engine *engine, const struct gs_audit_query
     gs_pg_add_number(&parameters, clamp(query->since_ms));
     gs_pg_add_number(&parameters, clamp(query->until_ms));
     gs_pg_add_bytes(&parameters, kind, strlen(kind));
-    add_text(&parameters, query->subject);
-    add_text(&parameters, query->target);
+    gs_pg_add_slice(&parameters, query->subject);
+    gs_pg_add_slice(&parameters, query->target);
     gs_pg_add_number(&parameters, (uint64_t)query->limit + 1);
     gs_pg_add_number(&parameters, gs_audit_query_has_references(query) ? 0 : 1);
-    add_text(&parameters, alias);
-    add_text(&parameters, query->path);
+    gs_pg_add_slice(&parameters, alias);
+    gs_pg_add_slice(&parameters, query->path);
     int error = connect(engine);
     if (error == 0) {
         error = gs_pg_link_run(&engine->link, "query", &parameters, &rows) == 0 ? 0 : GS_ESTORE;
@@ -545,8 +526,8 @@ static int blank_text(struct postgres_engine *engine, struct gs_audit_erasure *j
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
     gs_pg_add_number(&parameters, is_path);
-    add_text(&parameters, text);
-    add_text(&parameters, is_path ? entry.target : entry.subject);
+    gs_pg_add_slice(&parameters, text);
+    gs_pg_add_slice(&parameters, is_path ? entry.target : entry.subject);
     gs_pg_add_number(&parameters, is_path ? LAST_MS : gs_hlc_ms(job->subjects[job->at.index].cutoff));
     gs_pg_add_number(&parameters, (uint64_t)job->at.number);
     gs_audit_writer_end_name(&engine->writer, is_path, text);
@@ -563,8 +544,8 @@ static int blank(struct gs_audit_engine *base, struct gs_audit_erasure *job) {
     struct gs_audit_erasure_place *at = &job->at;
     struct gs_pg_parameters parameters = {.count = 0};
     PGresult *texts = NULL;
-    add_text(&parameters,
-             at->index < job->count ? gs_actor_id_text(&job->subjects[at->index].id) : (struct gs_slice){0});
+    gs_pg_add_slice(&parameters,
+                    at->index < job->count ? gs_actor_id_text(&job->subjects[at->index].id) : (struct gs_slice){0});
     gs_pg_add_bytes(&parameters, at->text, strlen(at->text));
     if (connect(engine) != 0 || gs_pg_link_run(&engine->link, "find_texts", &parameters, &texts) != 0) {
         return GS_ESTORE;
@@ -644,11 +625,10 @@ int gs_audit_postgres_scan(const char *url, const char *directory, struct gs_aud
     struct gs_pg_link link = {0};
     uint64_t count = 0;
     (void)directory;
-    int error = gs_pg_link_open(&link, url, "globalstate audit");
-    error = error != 0 ? error : gs_pg_session_check(&link);
+    int error = gs_pg_session_open(&link, url, "globalstate audit");
     error = error != 0 ? error : gs_pg_link_prepare(&link, "", sql);
     link.wait_ms = -1; /* the server may sort the whole table first */
-    error = error != 0 ? error : gs_pg_each_row(&link, "", visit_row, scan, &count);
+    error = error != 0 ? error : gs_pg_each_row(&link, "", NULL, visit_row, scan, &count);
     gs_pg_link_close(&link);
     return error;
 }

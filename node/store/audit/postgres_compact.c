@@ -150,7 +150,6 @@ static void put_array_if(struct gs_buffer *out, bool is_present, struct gs_buffe
         gs_pg_put_null(out);
     }
     gs_buffer_close(elements);
-    *elements = (struct gs_buffer){0};
 }
 
 static void end_counts(struct batch *batch, struct prototype *prototype) {
@@ -316,12 +315,10 @@ static int prepare_minutes(struct gs_pg_link *link, const struct gs_audit_row *f
         }
     }
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *result = NULL;
     gs_pg_add_array(&parameters, &minutes[0], counts[0], GS_PG_OID_INT8);
     gs_pg_add_array(&parameters, &minutes[1], counts[1], GS_PG_OID_INT8);
     int error = gs_pg_link_prepare(link, "", "SELECT audit_prepare($1::bigint[], $2::bigint[])");
-    error = error != 0 ? error : gs_pg_link_run(link, "", &parameters, &result);
-    PQclear(result);
+    error = error != 0 ? error : gs_pg_link_run(link, "", &parameters, NULL);
     gs_buffer_close(&minutes[0]);
     gs_buffer_close(&minutes[1]);
     return error;

@@ -17,8 +17,7 @@ static const char next_command[] =
 
 /* The command waits for older transactions, however long they last. No read or write queues behind it. */
 static int begin(struct gs_pg_link *link, const char *url, const char *command) {
-    int error = gs_pg_link_open(link, url, "globalstate audit index");
-    error = error != 0 ? error : gs_pg_session_check(link);
+    int error = gs_pg_session_open(link, url, "globalstate audit index");
     error =
         error != 0 ? error : gs_pg_link_command(link, "SET lock_timeout = 0; SET max_parallel_maintenance_workers = 0");
     if (error == 0 && PQsendQuery(link->conn, command) == 0) {

@@ -217,7 +217,7 @@ static int read_shard(struct postgres_lease *lease, uint64_t schema_version, str
 static int read_row(struct gs_lease_store *store, struct gs_lease_row *ret_row) {
     struct postgres_lease *lease = lease_of(store);
     PGresult *result = NULL;
-    int error = run(lease, "read", &(struct gs_pg_parameters){.count = 0}, &result);
+    int error = run(lease, "read", NULL, &result);
     if (error != 0) {
         return error;
     }

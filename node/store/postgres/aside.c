@@ -61,26 +61,22 @@ static int strip_row(struct gs_pg_link *link, const PGresult *rows, int index, c
     if (changed) {
         struct gs_pg_parameters parameters = {.count = 0};
         uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
-        PGresult *result = NULL;
         row.record = gs_slice_make(stripped.bytes, stripped.length);
         gs_log_row_checksum(&row, checksum);
         gs_pg_add_number(&parameters, row.position);
         gs_pg_add_bytes(&parameters, checksum, sizeof checksum);
         gs_pg_add_bytes(&parameters, stripped.bytes, stripped.length);
-        error = gs_pg_link_run(link, "replace", &parameters, &result);
-        PQclear(result);
+        error = gs_pg_link_run(link, "replace", &parameters, NULL);
     }
     gs_buffer_close(&stripped);
     return error;
 }
 
 static int strip_some(struct gs_pg_link *link, const struct gs_aside_removal *removal, struct gs_aside_cursor *cursor) {
-    struct gs_pg_parameters after = {.count = 0};
     PGresult *rows = NULL;
-    gs_pg_add_number(&after, cursor->position);
     int error = prepare(link, cursor->made_ms);
     error = error != 0 ? error : gs_pg_link_command(link, "BEGIN");
-    error = error != 0 ? error : gs_pg_link_run(link, "next", &after, &rows);
+    error = error != 0 ? error : gs_pg_run_numbers(link, "next", &cursor->position, 1, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         cursor->position = gs_pg_number(rows, i, 0);
         error = strip_row(link, rows, i, removal);
@@ -96,8 +92,7 @@ int gs_postgres_strip_asides(const char *url, const struct gs_aside_removal *rem
                              struct gs_problem *problem) {
     struct gs_pg_link link = {.is_derived = true};
     struct gs_aside_cursor next = *cursor;
-    int error = gs_pg_link_open(&link, url, "globalstate removal");
-    error = error != 0 ? error : gs_pg_session_check(&link);
+    int error = gs_pg_session_open(&link, url, "globalstate removal");
     error = error != 0 ? error : find_copy(&link, &next.made_ms);
     next.position = next.made_ms == cursor->made_ms ? next.position : 0;
     error = error != 0 ? error : strip_some(&link, removal, &next);

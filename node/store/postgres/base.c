@@ -8,9 +8,8 @@
 #include <string.h>
 
 int gs_pg_read_base(struct gs_pg_link *link, struct gs_base *ret_base) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_link_run(link, "base", &none, &result);
+    int error = gs_pg_link_run(link, "base", NULL, &result);
     if (error == 0 && PQntuples(result) > 0) {
         error = gs_base_row_load(gs_pg_number(result, 0, 0), gs_pg_bytes(result, 0, 1), gs_pg_bytes(result, 0, 2),
                                  ret_base);
@@ -22,15 +21,13 @@ int gs_pg_read_base(struct gs_pg_link *link, struct gs_base *ret_base) {
 int gs_pg_write_base(struct gs_pg_link *link, const struct gs_base *base) {
     struct gs_pg_parameters parameters = {.count = 0};
     struct gs_buffer bytes = {0};
-    PGresult *result = NULL;
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     gs_base_write(base, &bytes);
     gs_base_row_hash(base->position, gs_slice_make(bytes.bytes, bytes.length), hash);
     gs_pg_add_number(&parameters, base->position);
     gs_pg_add_bytes(&parameters, hash, sizeof hash);
     gs_pg_add_bytes(&parameters, bytes.bytes, bytes.length);
-    int error = gs_pg_link_run(link, "set_base", &parameters, &result);
-    PQclear(result);
+    int error = gs_pg_link_run(link, "set_base", &parameters, NULL);
     gs_buffer_close(&bytes);
     return error;
 }

@@ -81,8 +81,7 @@ static int connect(struct pg_books *books) {
     if (link->conn != NULL) {
         return 0;
     }
-    int error = gs_pg_link_open(link, books->url, "globalstate books");
-    error = error != 0 ? error : gs_pg_session_check(link);
+    int error = gs_pg_session_open(link, books->url, "globalstate books");
     error = error != 0 ? error : gs_pg_link_limit_locks(link, LOCK_MS);
     for (size_t i = 0; i < sizeof statements / sizeof statements[0] && error == 0; i++) {
         error = gs_pg_link_declare(link, statements[i].name, statements[i].sql);
@@ -110,7 +109,6 @@ static int write_row(struct pg_books *books, const struct row *row) {
     bool drop = row->book == GS_BOOK_JOBS && row->bytes.length == 0;
     struct gs_pg_parameters parameters = {.count = 0};
     struct gs_buffer json = {0};
-    PGresult *result = NULL;
     int error = connect(books);
     if (row->book == GS_BOOK_JOBS) {
         gs_pg_add_bytes(&parameters, row->name, strlen(row->name));
@@ -122,9 +120,8 @@ static int write_row(struct pg_books *books, const struct row *row) {
         gs_pg_add_number(&parameters, GS_BOOKS_CONFLICTS_KEPT);
     }
     if (error == 0) {
-        error = gs_pg_link_run(&books->link, drop ? "drop_job" : names[row->book], &parameters, &result);
+        error = gs_pg_link_run(&books->link, drop ? "drop_job" : names[row->book], &parameters, NULL);
     }
-    PQclear(result);
     gs_buffer_close(&json);
     (void)(error == GS_EIO && gs_pg_explain_lock(&books->link));
     bool refused =
@@ -279,12 +276,11 @@ static int visit_rows(const PGresult *rows, gs_notes_fn visit, void *context) {
 
 static int visit_jobs(struct gs_books *base, gs_notes_fn visit, void *context, struct gs_problem *problem) {
     struct pg_books *books = (struct pg_books *)base;
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *rows = NULL;
     pthread_mutex_lock(&books->writing);
     int error = write_all(books);
     error = error != 0 && !gs_pg_link_is_blocked(&books->link) ? error : connect(books);
-    if (error == 0 && gs_pg_link_run(&books->link, "jobs", &none, &rows) != 0) {
+    if (error == 0 && gs_pg_link_run(&books->link, "jobs", NULL, &rows) != 0) {
         error = gs_pg_explain_lock(&books->link) ? GS_EBUSY : GS_ESTORE;
     }
     if (error != 0) {

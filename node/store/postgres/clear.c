@@ -20,12 +20,5 @@ int gs_pg_clear_tables(struct gs_pg_link *link, const char *tables) {
                  "FOREACH one IN ARRAY string_to_array(tables, ',') LOOP EXECUTE 'DELETE FROM ' || one; END LOOP; "
                  "END $$",
                  tables, GS_PG_LOCK_MS);
-    if (length >= (int)sizeof sql) {
-        return GS_EINVAL;
-    }
-    const int wait_ms = link->wait_ms;
-    link->wait_ms = -1; /* tables of any size */
-    const int error = gs_pg_link_command(link, sql);
-    link->wait_ms = wait_ms;
-    return error;
+    return length < (int)sizeof sql ? gs_pg_link_command_long(link, sql) : GS_EINVAL;
 }

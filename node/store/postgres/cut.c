@@ -81,7 +81,6 @@ static int rewind_index(struct gs_postgres *postgres, const struct gs_rewind *re
     static const uint32_t types[] = {GS_PG_OID_TEXT, GS_PG_OID_TEXT, GS_PG_OID_INT8, GS_PG_OID_BYTEA};
     struct gs_buffer columns[4] = {{0}, {0}, {0}, {0}};
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *results[2] = {NULL, NULL};
     uint32_t count = 0;
     for (const struct gs_rewound_aggregate *at = rewind->aggregates; at != NULL; at = at->next, count++) {
         gs_pg_put_text(&columns[0], at->type);
@@ -89,13 +88,11 @@ static int rewind_index(struct gs_postgres *postgres, const struct gs_rewind *re
         gs_pg_put_int8(&columns[2], at->version);
         gs_pg_put_bytes(&columns[3], at->vector);
     }
-    int error = gs_pg_link_run(&postgres->link, "join_by_index", &parameters, &results[0]);
+    int error = gs_pg_link_run(&postgres->link, "join_by_index", NULL, NULL);
     for (int i = 0; error == 0 && i < 4; i++) {
         gs_pg_add_array(&parameters, &columns[i], count, types[i]);
     }
-    error = error == 0 && count > 0 ? gs_pg_link_run(&postgres->link, "rewind_index", &parameters, &results[1]) : error;
-    PQclear(results[0]);
-    PQclear(results[1]);
+    error = error == 0 && count > 0 ? gs_pg_link_run(&postgres->link, "rewind_index", &parameters, NULL) : error;
     for (int i = 0; i < 4; i++) {
         gs_buffer_close(&columns[i]);
     }

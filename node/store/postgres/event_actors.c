@@ -61,10 +61,8 @@ int gs_store_blank_actors(struct gs_store *store, const struct gs_buffer *rows) 
 }
 
 int gs_pg_follow_erasures(struct gs_pg_projector *projector) {
-    struct gs_pg_parameters parameters = {.count = 0};
     PGresult *rows = nullptr;
-    gs_pg_add_number(&parameters, projector->last_erasure);
-    int error = gs_pg_link_run(&projector->link, "erased_subjects", &parameters, &rows);
+    int error = gs_pg_run_numbers(&projector->link, "erased_subjects", &projector->last_erasure, 1, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         projector->erased = projector->erased != nullptr ? projector->erased : gs_erased_new();
         projector->last_erasure = gs_pg_number(rows, i, 0);

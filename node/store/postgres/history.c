@@ -57,10 +57,7 @@ static int connect(struct reader *reader) {
     if (reader->link->conn != NULL) {
         return 0;
     }
-    int error = gs_pg_link_open(reader->link, reader->url, "globalstate history");
-    if (error == 0) {
-        error = gs_pg_session_check(reader->link);
-    }
+    int error = gs_pg_session_open(reader->link, reader->url, "globalstate history");
     /* Compiling a lookup of many keys would take longer than running it. */
     error = error != 0 ? error : gs_pg_link_command(reader->link, "SET jit = off");
     error = error != 0 ? error : gs_pg_prepare(reader->link, GS_PG_READER);
@@ -125,9 +122,8 @@ static int run_number(struct reader *reader, const char *name, uint64_t number, 
 }
 
 static int extent(struct gs_history_reader *base, uint64_t *ret_last, uint64_t *ret_indexed) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = run(reader_of(base), "extent", &none, &result);
+    int error = run(reader_of(base), "extent", NULL, &result);
     if (error == 0) {
         *ret_last = gs_pg_number(result, 0, 0);
         *ret_indexed = gs_pg_number(result, 0, 1);
@@ -257,9 +253,8 @@ static int versions(struct gs_history_reader *base, uint64_t position, struct gs
 
 /* Numbers are given out without gaps and never change, so they are read once. */
 static int load_origins(struct reader *reader) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = run(reader, "origins", &none, &result);
+    int error = run(reader, "origins", NULL, &result);
     return error != 0 ? error : gs_pg_origins_take(&reader->origins, result);
 }
 
@@ -475,7 +470,7 @@ int gs_postgres_visit_derived(struct gs_history_reader *base, const struct gs_de
     for (int count = 1; error == 0 && count > 0;) {
         PGresult *rows = NULL;
         error = shown(gs_pg_link_prepare(link, "", "FETCH 1024 FROM derived"));
-        error = error != 0 ? error : run(reader_of(base), "", &(struct gs_pg_parameters){.count = 0}, &rows);
+        error = error != 0 ? error : run(reader_of(base), "", NULL, &rows);
         count = PQntuples(rows);
         struct gs_history_key keys[DERIVED_ROWS]; /* the limit of the FETCH */
         for (int i = 0; i < count; i++) {
@@ -544,8 +539,7 @@ uint64_t gs_history_next_of_subject(struct gs_history_reader *reader, const stru
 }
 
 int gs_postgres_open_history(struct gs_store *store, struct gs_history_reader **ret_reader) {
-    gs_postgres_look(gs_postgres_of(store)->url, ret_reader);
-    return 0;
+    return gs_postgres_look(gs_postgres_of(store)->url, ret_reader);
 }
 
 struct gs_history_reader *gs_pg_reader_new(struct gs_pg_link *link) {

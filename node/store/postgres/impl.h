@@ -86,6 +86,8 @@ struct gs_postgres *gs_postgres_of(struct gs_store *store);
 /* postgres/session.c: GS_EINVAL names the setting that will not do; GS_ESTORE, GS_EIO. Details are in the link's
  * trouble. */
 int gs_pg_session_check(struct gs_pg_link *link);
+/* gs_pg_link_open, and then that check. The link stays open if the check fails. */
+int gs_pg_session_open(struct gs_pg_link *link, const char *url, const char *name);
 /* Refuses a connection behind which a pooler gives each transaction another session: locks and settings are not ours
  * there. Before anything is set. GS_EINVAL, GS_ESTORE, GS_EIO. */
 int gs_pg_session_is_own(struct gs_pg_link *link, const char *url, const char *name);
@@ -180,6 +182,9 @@ int gs_postgres_rewind(struct gs_store *store, const struct gs_rewind *rewind);
 int gs_postgres_clear(struct gs_store *store);
 
 /* postgres/read.c */
+/* Reads the rows after a position, within both limits. The first row may exceed `bytes_max`. */
+int gs_pg_log_slice(struct gs_pg_link *link, uint64_t after, uint64_t rows_max, uint64_t bytes_max,
+                    PGresult **ret_rows);
 int gs_postgres_replay(struct gs_store *store, gs_store_record_fn visit, void *context);
 int gs_postgres_read_lacking(struct gs_store *store, const struct gs_vector *have, size_t bytes_max,
                              struct gs_buffer *ret_records, uint32_t *ret_count, bool *ret_more);
@@ -223,10 +228,10 @@ int gs_postgres_read_census(struct gs_store *store, struct gs_shard scope, uint6
 int gs_pg_kept_state(const PGresult *rows, int row, struct gs_slice type, struct gs_slice id,
                      struct gs_kept_state *ret_state);
 
-/* Runs a prepared statement without parameters, row by row, until `row` does not return 0, which is returned; then the
+/* Runs a prepared statement, row by row, until `row` does not return 0, which is returned; then the
  * connection is given up, with what is still on its way. `ret_count`: rows. */
-int gs_pg_each_row(struct gs_pg_link *link, const char *name, int (*row)(void *context, const PGresult *row),
-                   void *context, uint64_t *ret_count);
+int gs_pg_each_row(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,
+                   int (*row)(void *context, const PGresult *row), void *context, uint64_t *ret_count);
 
 /* postgres/rewrite.c */
 int gs_postgres_rewrite(struct gs_store *store, uint64_t position, struct gs_slice record);

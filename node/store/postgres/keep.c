@@ -25,10 +25,6 @@ static struct gs_slice slice_of(const struct gs_buffer *buffer) {
     return gs_slice_make(buffer->bytes, buffer->length);
 }
 
-static void add_slice(struct gs_pg_parameters *parameters, struct gs_slice bytes) {
-    gs_pg_add_bytes(parameters, bytes.length > 0 ? (const void *)bytes.bytes : "", bytes.length);
-}
-
 static struct gs_slice compress_if_large(const struct gs_buffer *value, struct gs_buffer *room) {
     return value->length >= COMPRESSED_MIN && value->length <= COMPRESSED_MAX ? gs_value_compress(slice_of(value), room)
                                                                               : slice_of(value);
@@ -46,8 +42,8 @@ static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct 
         }
         gs_pg_add_bytes(&add, hash, sizeof hash);
         struct gs_buffer room = {0};
-        add_slice(&add, journal == GS_KEEP_REWIND_POINT ? compress_if_large(&entries->entries, &room)
-                                                        : slice_of(&entries->entries));
+        gs_pg_add_slice(&add, journal == GS_KEEP_REWIND_POINT ? compress_if_large(&entries->entries, &room)
+                                                              : slice_of(&entries->entries));
         error = gs_pg_link_send(link, "keep_entries", &add);
         gs_buffer_close(&room);
     }
@@ -74,7 +70,7 @@ static int send_checkpoint(struct gs_pg_link *link, const struct gs_keep *keep) 
     gs_pg_add_number(&set, keep->position);
     gs_pg_add_bytes(&set, checkpoint.hash, sizeof checkpoint.hash);
     struct gs_buffer room = {0};
-    add_slice(&set, compress_if_large(&keep->core, &room));
+    gs_pg_add_slice(&set, compress_if_large(&keep->core, &room));
     const int error = gs_pg_link_send(link, "checkpoint", &set);
     gs_buffer_close(&room);
     return error;
@@ -96,11 +92,11 @@ static int send_pieces(struct gs_pg_link *link, const struct gs_keep_state *stat
     int error = PQenterPipelineMode(link->conn) != 0 ? 0 : gs_pg_link_lose(link, "the connection was lost");
     for (uint32_t i = 0; error == 0 && i < pieces->count; i++) {
         struct gs_pg_parameters add = {.count = 0};
-        add_slice(&add, state->type);
-        add_slice(&add, state->id);
+        gs_pg_add_slice(&add, state->type);
+        gs_pg_add_slice(&add, state->id);
         gs_pg_add_number(&add, state->version);
         gs_pg_add_bytes(&add, pieces->pieces[i].hash, GS_PIECE_HASH_SIZE);
-        add_slice(&add, pieces->pieces[i].bytes);
+        gs_pg_add_slice(&add, pieces->pieces[i].bytes);
         error = gs_pg_link_send(link, "add_piece", &add);
     }
     return error != 0 ? error : gs_pg_link_sync(link);
@@ -185,7 +181,7 @@ int gs_pg_check_checkpoint(struct gs_postgres *postgres) {
     if (acknowledged->position == 0) {
         return 0;
     }
-    int error = gs_pg_each_row(&postgres->link, "kept_checkpoint", read_checkpoint, &found, &count);
+    int error = gs_pg_each_row(&postgres->link, "kept_checkpoint", NULL, read_checkpoint, &found, &count);
     if (error == 0 && memcmp(&found, &postgres->attempted, sizeof found) == 0) {
         postgres->checkpoint = found;
     }
@@ -326,8 +322,8 @@ static int visit_wanted(struct gs_pg_link *link, struct visit *visit) {
     while (error == 0 && reader.at < reader.end) {
         struct gs_pg_parameters name = {.count = 0};
         PGresult *row = NULL;
-        add_slice(&name, gs_read_bin(&reader, SIZE_MAX));
-        add_slice(&name, gs_read_bin(&reader, SIZE_MAX));
+        gs_pg_add_slice(&name, gs_read_bin(&reader, SIZE_MAX));
+        gs_pg_add_slice(&name, gs_read_bin(&reader, SIZE_MAX));
         error = gs_pg_link_run(link, "kept_state", &name, &row);
         error = error != 0 ? error : PQntuples(row) == 1 ? visit_state(visit, row) : GS_ECORRUPT;
         PQclear(row);
@@ -335,11 +331,10 @@ static int visit_wanted(struct gs_pg_link *link, struct visit *visit) {
     return error;
 }
 
-int gs_pg_each_row(struct gs_pg_link *link, const char *name, int (*row)(void *context, const PGresult *row),
-                   void *context, uint64_t *ret_count) {
-    const struct gs_pg_parameters none = {.count = 0};
+int gs_pg_each_row(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,
+                   int (*row)(void *context, const PGresult *row), void *context, uint64_t *ret_count) {
     uint64_t count = 0;
-    int error = gs_pg_link_send(link, name, &none);
+    int error = gs_pg_link_send(link, name, parameters);
     if (error == 0 && PQsetSingleRowMode(link->conn) == 0) {
         error = gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
     }
@@ -369,7 +364,7 @@ static int walk(struct gs_postgres *postgres, const char *name, struct visit *vi
                 int (*row)(void *context, const PGresult *row), uint64_t *ret_count) {
     int error = gs_pg_connect(postgres, NULL);
     postgres->link.sqlstate[0] = '\0';
-    error = error != 0 ? error : gs_pg_each_row(&postgres->link, name, row, visit, ret_count);
+    error = error != 0 ? error : gs_pg_each_row(&postgres->link, name, NULL, row, visit, ret_count);
     return error == GS_EIO ? gs_pg_trouble(postgres, error) : error;
 }
 
@@ -404,11 +399,11 @@ int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, con
     struct visit visit = {.last = span->last, .visitor = visitor, .problem = problem};
     PGresult *pieces = NULL;
     uint64_t count = 0;
-    int error = gs_pg_each_row(link, "kept_checkpoint", visit_checkpoint, &visit, &count);
+    int error = gs_pg_each_row(link, "kept_checkpoint", NULL, visit_checkpoint, &visit, &count);
     if (error == 0 && count == 0) {
         return GS_ENOTFOUND;
     }
-    error = error != 0 ? error : gs_pg_each_row(link, "kept_entries", visit_entries, &visit, &count);
+    error = error != 0 ? error : gs_pg_each_row(link, "kept_entries", NULL, visit_entries, &visit, &count);
     gs_buffer_close(&visit.room);
     error = error != 0 ? error : gs_pg_link_query(link, "SELECT to_regproc('joined_pieces')", &pieces);
     if (error == 0) {
@@ -418,7 +413,7 @@ int gs_pg_read_kept(struct gs_pg_link *link, const struct gs_log_span *span, con
     PQclear(pieces);
     const int wait_ms = link->wait_ms;
     link->wait_ms = -1; /* the server may sort the whole table first */
-    error = error != 0 ? error : gs_pg_each_row(link, "", visit_state, &visit, &count);
+    error = error != 0 ? error : gs_pg_each_row(link, "", NULL, visit_state, &visit, &count);
     link->wait_ms = wait_ms;
     return error;
 }
@@ -455,7 +450,7 @@ int gs_postgres_read_census(struct gs_store *store, struct gs_shard scope, uint6
     for (int attempt = 0; gs_pg_step_is_due(&postgres->link, attempt, &error); attempt++) {
         error = gs_pg_link_command(&postgres->link, "SELECT FROM aggregates, projection LIMIT 0");
     }
-    error = error != 0 ? error : gs_pg_each_row(&postgres->link, "census", add_to_census, &census, &count);
+    error = error != 0 ? error : gs_pg_each_row(&postgres->link, "census", NULL, add_to_census, &census, &count);
     if (error != 0) { /* while the index is locked, it counts as empty, and the caller reads the log instead */
         *ret_position = *ret_sum = 0;
         return error == GS_EIO && gs_pg_link_is_blocked(&postgres->link) ? 0 : gs_pg_trouble(postgres, GS_ESTORE);

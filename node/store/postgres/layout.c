@@ -77,11 +77,7 @@ int gs_pg_layout_make_compact(struct gs_pg_link *link) {
 
 /* A partitioned table includes its partitions. */
 int gs_pg_layout_analyze(struct gs_pg_link *link) {
-    const int wait_ms = link->wait_ms;
-    link->wait_ms = -1;
-    const int error = gs_pg_link_command(
+    return gs_pg_link_command_long(
         link, "DO $$ BEGIN EXECUTE (SELECT 'ANALYZE ' || string_agg(oid::regclass::text, ', ') FROM pg_class WHERE "
               "relnamespace = 'global_state'::regnamespace AND relkind IN ('r', 'p') AND NOT relispartition); END $$");
-    link->wait_ms = wait_ms;
-    return error;
 }

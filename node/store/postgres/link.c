@@ -390,7 +390,7 @@ static int collect(struct gs_pg_link *link, PGresult **ret_result) {
         }
     }
     error = refused != 0 ? refused : error;
-    if (error != 0) {
+    if (error != 0 || ret_result == NULL) {
         PQclear(kept);
         return error;
     }
@@ -399,12 +399,7 @@ static int collect(struct gs_pg_link *link, PGresult **ret_result) {
 }
 
 int gs_pg_link_drain(struct gs_pg_link *link) {
-    PGresult *result = NULL;
-    int error = collect(link, &result);
-    if (error == 0) {
-        PQclear(result);
-    }
-    return error;
+    return collect(link, NULL);
 }
 
 int gs_pg_link_sync(struct gs_pg_link *link) {
@@ -463,11 +458,15 @@ int gs_pg_link_query(struct gs_pg_link *link, const char *sql, PGresult **ret_re
 }
 
 int gs_pg_link_command(struct gs_pg_link *link, const char *sql) {
-    if (link->conn == NULL) {
-        return GS_ESTORE;
-    }
-    return PQsendQuery(link->conn, sql) != 0 ? gs_pg_link_drain(link)
-                                             : gs_pg_link_lose(link, "the connection was lost");
+    return gs_pg_link_query(link, sql, NULL);
+}
+
+int gs_pg_link_command_long(struct gs_pg_link *link, const char *sql) {
+    const int wait_ms = link->wait_ms;
+    link->wait_ms = -1;
+    const int error = gs_pg_link_command(link, sql);
+    link->wait_ms = wait_ms;
+    return error;
 }
 
 int gs_pg_link_prepare(struct gs_pg_link *link, const char *name, const char *sql) {
@@ -517,24 +516,26 @@ int gs_pg_link_complete(struct gs_pg_link *link, const char *name) {
     return error;
 }
 
-static void add(struct gs_pg_parameters *parameters, const void *bytes, size_t length) {
+void gs_pg_add_number(struct gs_pg_parameters *parameters, uint64_t number) {
+    uint8_t *bytes = parameters->numbers[parameters->count];
+    gs_put_be(bytes, number, 8);
+    gs_pg_add_bytes(parameters, bytes, 8);
+}
+
+void gs_pg_add_bytes(struct gs_pg_parameters *parameters, const void *bytes, size_t length) {
     parameters->values[parameters->count] = bytes;
     parameters->lengths[parameters->count] = (int)length;
     parameters->count++;
 }
 
-void gs_pg_add_number(struct gs_pg_parameters *parameters, uint64_t number) {
-    uint8_t *bytes = parameters->numbers[parameters->count];
-    gs_put_be(bytes, number, 8);
-    add(parameters, bytes, 8);
-}
-
-void gs_pg_add_bytes(struct gs_pg_parameters *parameters, const void *bytes, size_t length) {
-    add(parameters, bytes, length);
+void gs_pg_add_slice(struct gs_pg_parameters *parameters, struct gs_slice bytes) {
+    gs_pg_add_bytes(parameters, bytes.length > 0 ? (const void *)bytes.bytes : "", bytes.length);
 }
 
 int gs_pg_link_send(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters) {
     static const int binary[GS_PG_PARAMETERS_MAX] = {1, 1, 1, 1, 1, 1, 1, 1, 1, 1};
+    static const struct gs_pg_parameters none;
+    parameters = parameters != NULL ? parameters : &none;
     if (link->conn == NULL) {
         return GS_ESTORE;
     }
@@ -555,6 +556,15 @@ int gs_pg_link_run(struct gs_pg_link *link, const char *name, const struct gs_pg
                    PGresult **ret_result) {
     int error = gs_pg_link_send(link, name, parameters);
     return error != 0 ? error : collect(link, ret_result);
+}
+
+int gs_pg_run_numbers(struct gs_pg_link *link, const char *name, const uint64_t *numbers, int count,
+                      PGresult **ret_result) {
+    struct gs_pg_parameters parameters = {.count = 0};
+    for (int i = 0; i < count; i++) {
+        gs_pg_add_number(&parameters, numbers[i]);
+    }
+    return gs_pg_link_run(link, name, &parameters, ret_result);
 }
 
 static uint64_t number_of(const PGresult *result, int row, int column, int size) {

@@ -82,7 +82,9 @@ int gs_pg_link_drain(struct gs_pg_link *link);
 /* Runs SQL text, several statements if need be, outside of pipeline mode. GS_ESTORE (lost, as above), GS_EIO (the
  * server refused: `sqlstate` says why, the connection stays). */
 int gs_pg_link_command(struct gs_pg_link *link, const char *sql);
-/* The same for one statement that returns rows, as text; the caller clears the result. */
+/* The same without a time limit, for tables of any size. */
+int gs_pg_link_command_long(struct gs_pg_link *link, const char *sql);
+/* Like gs_pg_link_command, for one statement that returns rows, as text; the caller clears the result. */
 int gs_pg_link_query(struct gs_pg_link *link, const char *sql, PGresult **ret_result);
 
 /* Parameters of a prepared statement, all binary. Zero-initialise, add, use once. Values are borrowed, numbers are
@@ -96,6 +98,8 @@ struct gs_pg_parameters {
 };
 void gs_pg_add_number(struct gs_pg_parameters *parameters, uint64_t number);
 void gs_pg_add_bytes(struct gs_pg_parameters *parameters, const void *bytes, size_t length);
+/* An empty slice becomes an empty value, never NULL. */
+void gs_pg_add_slice(struct gs_pg_parameters *parameters, struct gs_slice bytes);
 
 int gs_pg_link_prepare(struct gs_pg_link *link, const char *name, const char *sql);
 /* The same, but if a lock is in the way, the statement is deferred: its first use outside of a pipeline prepares it,
@@ -108,11 +112,14 @@ int gs_pg_link_limit_locks(struct gs_pg_link *link, int ms);
 /* Whether the last error was a lock timeout or a deadlock. */
 bool gs_pg_link_is_blocked(const struct gs_pg_link *link);
 /* Sends a prepared statement; results are binary. In pipeline mode nothing waits. 0, GS_ESTORE, or outside of
- * that mode the error of gs_pg_link_complete. */
+ * that mode the error of gs_pg_link_complete. `parameters` is NULL if there are none. */
 int gs_pg_link_send(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters);
-/* Sends it and waits for all its rows. Errors as gs_pg_link_command. */
+/* Sends it and waits for all its rows, which it discards if `ret_result` is NULL. Errors as gs_pg_link_command. */
 int gs_pg_link_run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters,
                    PGresult **ret_result);
+/* The same for a statement whose parameters are numbers. */
+int gs_pg_run_numbers(struct gs_pg_link *link, const char *name, const uint64_t *numbers, int count,
+                      PGresult **ret_result);
 
 /* Remembers why `result` is an error; returns GS_EIO, or GS_ESTORE and closes the connection when the server is going
  * away or does not take writes any more. */

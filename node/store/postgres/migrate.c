@@ -82,8 +82,7 @@ int gs_pg_schema_check(struct gs_pg_link *link) {
 int gs_postgres_find(const char *url, bool *ret_is_current, struct gs_problem *problem) {
     struct gs_pg_link link = {.conn = NULL};
     long version = 0;
-    int error = gs_pg_link_open(&link, url, "globalstate");
-    error = error != 0 ? error : gs_pg_session_check(&link);
+    int error = gs_pg_session_open(&link, url, "globalstate");
     error = error != 0 ? error : gs_pg_check_finished(&link);
     error = error != 0 ? error : read_version(&link, &version);
     gs_pg_link_close(&link);

@@ -7,9 +7,8 @@
 enum { EVENT_COLUMNS = 17 };
 
 static int begin(struct gs_pg_projector *projector) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_link_run(&projector->link, "layout", &none, &result);
+    int error = gs_pg_link_run(&projector->link, "layout", NULL, &result);
     if (error == 0) {
         projector->has_view = gs_pg_number(result, 0, 0) != 0;
     }

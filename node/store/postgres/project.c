@@ -23,10 +23,7 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
     }
     projector->known = false;
     link->is_derived = true;
-    int error = gs_pg_link_open(link, url, "globalstate projection");
-    if (error == 0) {
-        error = gs_pg_session_check(link);
-    }
+    int error = gs_pg_session_open(link, url, "globalstate projection");
     if (error == 0) { /* the planner would otherwise scan all aggregates to join them with those of one slice */
         error = gs_pg_link_command(link, "SET enable_hashjoin = off; SET enable_mergejoin = off; "
                                          "SET enable_seqscan = off; SET jit = off");
@@ -40,9 +37,8 @@ int gs_pg_projector_connect(struct gs_pg_projector *projector, const char *url) 
 }
 
 int gs_pg_query_number(struct gs_pg_link *link, const char *name, uint64_t *ret_number) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_link_run(link, name, &none, &result);
+    int error = gs_pg_link_run(link, name, NULL, &result);
     if (error == 0) {
         error = PQntuples(result) == 1 ? 0 : GS_ECORRUPT;
         *ret_number = gs_pg_number(result, 0, 0);
@@ -72,9 +68,8 @@ int gs_pg_origins_take(struct gs_pg_origins *origins, PGresult *rows) {
 }
 
 static int load_origins(struct gs_pg_projector *projector) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_link_run(&projector->link, "origins", &none, &result);
+    int error = gs_pg_link_run(&projector->link, "origins", NULL, &result);
     return error != 0 ? error : gs_pg_origins_take(&projector->origins, result);
 }
 
@@ -240,11 +235,7 @@ static int know_erasures(struct gs_pg_slice *slice, const struct rows *rows) {
 }
 
 static int read_rows(struct gs_pg_projector *projector, uint64_t after, struct rows *rows) {
-    struct gs_pg_parameters parameters = {.count = 0};
-    gs_pg_add_number(&parameters, after);
-    gs_pg_add_number(&parameters, GS_PG_SLICE_ROWS);
-    gs_pg_add_number(&parameters, GS_PG_SLICE_BYTES);
-    int error = gs_pg_log_run(&projector->link, "slice", &parameters, &rows->result);
+    int error = gs_pg_log_slice(&projector->link, after, GS_PG_SLICE_ROWS, GS_PG_SLICE_BYTES, &rows->result);
     for (; error == 0 && rows->count < PQntuples(rows->result) && rows->count < GS_PG_SLICE_ROWS; rows->count++) {
         error = gs_pg_row_load(rows->result, rows->count, &rows->items[rows->count].row);
     }
@@ -324,16 +315,10 @@ static int send_events(struct gs_pg_slice *slice) {
 
 static int update_aggregates(struct gs_pg_slice *slice) {
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *result = NULL;
     gs_pg_add_array(&parameters, &slice->numbers, slice->changed, GS_PG_OID_INT8);
     gs_pg_add_array(&parameters, &slice->new_versions, slice->changed, GS_PG_OID_INT8);
     gs_pg_add_array(&parameters, &slice->vectors, slice->changed, GS_PG_OID_BYTEA);
-    int error = 0;
-    if (slice->changed > 0) {
-        error = gs_pg_link_run(&slice->projector->link, "update_aggregates", &parameters, &result);
-    }
-    PQclear(result);
-    return error;
+    return slice->changed > 0 ? gs_pg_link_run(&slice->projector->link, "update_aggregates", &parameters, NULL) : 0;
 }
 
 /* Another node's projector may be at work, or have been: then the position is not where we left it. After a failover,

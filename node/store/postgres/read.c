@@ -27,7 +27,8 @@ struct walk {
     void *context;
 };
 
-static int visit_rows(const PGresult *result, struct walk *walk) {
+static int visit_rows(void *context, const PGresult *result) {
+    struct walk *walk = context;
     for (int i = 0; i < PQntuples(result); i++) {
         struct gs_log_row row;
         int error = gs_pg_row_load(result, i, &row);
@@ -51,40 +52,27 @@ static int visit_rows(const PGresult *result, struct walk *walk) {
  * stops the server, and the next call makes another. */
 static int stream(struct gs_postgres *postgres, struct walk *walk) {
     struct gs_pg_parameters parameters = {.count = 0};
-    struct gs_pg_link *link = &postgres->link;
-    int error = 0;
     gs_pg_add_number(&parameters, walk->position);
-    error = gs_pg_link_send(link, "replay", &parameters);
-    if (error == 0 && PQsetSingleRowMode(link->conn) == 0) {
-        return gs_pg_link_lose(link, "the connection is in an unexpected protocol state");
-    }
-    while (error == 0) {
-        PGresult *result = NULL;
-        error = gs_pg_link_next(link, &result);
-        if (error != 0 || result == NULL) {
-            return error;
-        }
-        ExecStatusType status = PQresultStatus(result);
-        error = status == PGRES_SINGLE_TUPLE || status == PGRES_TUPLES_OK ? visit_rows(result, walk)
-                                                                          : gs_pg_link_refused(link, result);
-        PQclear(result);
-    }
-    gs_pg_link_close(link);
-    return error;
+    return gs_pg_each_row(&postgres->link, "replay", &parameters, visit_rows, walk, &(uint64_t){0});
+}
+
+int gs_pg_log_slice(struct gs_pg_link *link, uint64_t after, uint64_t rows_max, uint64_t bytes_max,
+                    PGresult **ret_rows) {
+    struct gs_pg_parameters parameters = {.count = 0};
+    gs_pg_add_number(&parameters, after);
+    gs_pg_add_number(&parameters, rows_max);
+    gs_pg_add_number(&parameters, bytes_max);
+    return gs_pg_log_run(link, "slice", &parameters, ret_rows);
 }
 
 /* Segments cannot be streamed, so this reads one slice at a time. */
 static int read_slices(struct gs_postgres *postgres, struct walk *walk) {
     int error = 0;
     for (bool more = true; error == 0 && more;) {
-        struct gs_pg_parameters parameters = {.count = 0};
         PGresult *rows = NULL;
-        gs_pg_add_number(&parameters, walk->position);
-        gs_pg_add_number(&parameters, GS_PG_READ_ROWS);
-        gs_pg_add_number(&parameters, REPLAY_BYTES);
-        error = gs_pg_log_run(&postgres->link, "slice", &parameters, &rows);
+        error = gs_pg_log_slice(&postgres->link, walk->position, GS_PG_READ_ROWS, REPLAY_BYTES, &rows);
         more = PQntuples(rows) > 0;
-        error = error != 0 ? error : visit_rows(rows, walk);
+        error = error != 0 ? error : visit_rows(walk, rows);
         PQclear(rows);
     }
     return error;
@@ -113,20 +101,16 @@ int gs_postgres_replay_after(struct gs_store *store, uint64_t after, gs_store_re
     return error == GS_ESTORE ? gs_pg_trouble(postgres, error) : error;
 }
 
-/* What `have` lacks of each origin, as the two arrays that the statement takes; how many there are. */
+/* What `have` lacks of each origin, as the elements of the two arrays that the statement takes; how many there are. */
 static uint32_t write_arrays(const struct gs_vector *heads, const struct gs_vector *have, struct gs_buffer *origins,
                              struct gs_buffer *seqs) {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < heads->count; i++) {
-        count += gs_vector_seq(have, &heads->heads[i].origin) < heads->heads[i].seq ? 1 : 0;
-    }
-    gs_pg_put_array(origins, count, GS_PG_OID_BYTEA);
-    gs_pg_put_array(seqs, count, GS_PG_OID_INT8);
     for (uint32_t i = 0; i < heads->count; i++) {
         uint64_t seq = gs_vector_seq(have, &heads->heads[i].origin);
         if (seq < heads->heads[i].seq) {
             gs_pg_put_bytes(origins, gs_slice_make(heads->heads[i].origin.bytes, GS_ORIGIN_SIZE));
             gs_pg_put_int8(seqs, seq);
+            count++;
         }
     }
     return count;
@@ -157,10 +141,10 @@ struct lacking {
     PGresult *result;
 };
 
-static int query_lacking(struct gs_postgres *postgres, struct lacking *lacking, size_t bytes_max) {
+static int query_lacking(struct gs_postgres *postgres, struct lacking *lacking, uint32_t count, size_t bytes_max) {
     struct gs_pg_parameters parameters = {.count = 0};
-    gs_pg_add_bytes(&parameters, lacking->origins.bytes, lacking->origins.length);
-    gs_pg_add_bytes(&parameters, lacking->seqs.bytes, lacking->seqs.length);
+    gs_pg_add_array(&parameters, &lacking->origins, count, GS_PG_OID_BYTEA);
+    gs_pg_add_array(&parameters, &lacking->seqs, count, GS_PG_OID_INT8);
     gs_pg_add_number(&parameters, bytes_max < (size_t)INT64_MAX ? bytes_max : (uint64_t)INT64_MAX);
     gs_pg_add_number(&parameters, GS_PG_READ_ROWS);
     return run(postgres, "lacking", &parameters, &lacking->result);
@@ -184,7 +168,7 @@ static int read_lacking(struct gs_postgres *postgres, struct lacking *lacking, s
         *ret_more = false;
         return 0;
     }
-    error = query_lacking(postgres, lacking, bytes_max);
+    error = query_lacking(postgres, lacking, count, bytes_max);
     if (error == 0) {
         error = take_rows(lacking->result, &lacking->have, ret_records);
     }

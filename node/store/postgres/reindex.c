@@ -81,7 +81,7 @@ static int add_oldest_states(struct seeding *seeding) {
     int error = gs_pg_link_command(link, declare);
     for (uint64_t count = 1; error == 0 && count > 0;) {
         error = gs_pg_link_prepare(link, "", "FETCH 1024 FROM oldest");
-        error = error != 0 ? error : gs_pg_each_row(link, "", on_state, seeding, &count);
+        error = error != 0 ? error : gs_pg_each_row(link, "", NULL, on_state, seeding, &count);
         error = error != 0 ? error : flush_slice(seeding);
     }
     return error;

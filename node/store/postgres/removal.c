@@ -9,17 +9,11 @@
 static int run(struct gs_store *store, const char *name, const struct gs_pg_parameters *parameters,
                PGresult **ret_result) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    PGresult *result = NULL;
     if (postgres->failed) {
         return GS_EIO;
     }
-    if (gs_pg_connect(postgres, NULL) != 0 || gs_pg_run_step(&postgres->link, name, parameters, &result) != 0) {
+    if (gs_pg_connect(postgres, NULL) != 0 || gs_pg_run_step(&postgres->link, name, parameters, ret_result) != 0) {
         return gs_pg_trouble(postgres, GS_ESTORE);
-    }
-    if (ret_result != NULL) {
-        *ret_result = result;
-    } else {
-        PQclear(result);
     }
     return 0;
 }

@@ -32,13 +32,6 @@ static int refuse_if(struct gs_pg_link *link, const char *sql, int refusal, cons
     return error;
 }
 
-static int run_long(struct gs_pg_link *link, const char *sql) {
-    link->wait_ms = -1; /* tables of any size */
-    const int error = gs_pg_link_command(link, sql);
-    link->wait_ms = 0;
-    return error;
-}
-
 int gs_pg_check_finished(struct gs_pg_link *link) {
     return refuse_if(link, "SELECT WHERE " IS_MARKED, GS_EINVAL, GS_RESTORE_UNFINISHED);
 }
@@ -64,8 +57,9 @@ static int check_empty(const char *url, struct gs_problem *problem) {
 }
 
 static int start_over(struct gs_pg_link *link) {
-    return run_long(link, "DO $$ BEGIN IF " SCHEMA " IS NULL THEN CREATE SCHEMA global_state; END IF; " EMPTY_IF_MARKED
-                          "CREATE TABLE " MARK " (); END $$");
+    return gs_pg_link_command_long(link, "DO $$ BEGIN IF " SCHEMA
+                                         " IS NULL THEN CREATE SCHEMA global_state; END IF; " EMPTY_IF_MARKED
+                                         "CREATE TABLE " MARK " (); END $$");
 }
 
 int gs_pg_begin_restore(struct gs_postgres *postgres) {
@@ -102,13 +96,13 @@ static int add(struct gs_store *store, struct gs_buffer *warnings, struct gs_pro
 
 static int finish(struct gs_store *store, struct gs_problem *problem) {
     struct gs_postgres *postgres = gs_postgres_of(store);
-    return gs_pg_problem(postgres, run_long(&postgres->link, "DROP TABLE " MARK), problem);
+    return gs_pg_problem(postgres, gs_pg_link_command_long(&postgres->link, "DROP TABLE " MARK), problem);
 }
 
 static void discard(const char *url) {
     struct gs_postgres postgres = {.epoch = 0};
     if (gs_pg_link_open(&postgres.link, url, "globalstate discard") == 0 && gs_pg_lease_lock(&postgres) == 0) {
-        (void)run_long(&postgres.link, "DO $$ BEGIN " EMPTY_IF_MARKED "END $$");
+        (void)gs_pg_link_command_long(&postgres.link, "DO $$ BEGIN " EMPTY_IF_MARKED "END $$");
     }
     gs_pg_link_close(&postgres.link);
 }

@@ -116,26 +116,17 @@ static int add_checked(struct gs_postgres *postgres, struct rewriting *rewriting
     return error;
 }
 
-static int update(struct gs_postgres *postgres, const struct rewriting *rewriting) {
+static int update(struct gs_postgres *postgres, struct rewriting *rewriting) {
     static const uint32_t types[COLUMNS] = {GS_PG_OID_INT8, GS_PG_OID_BYTEA, GS_PG_OID_BYTEA, GS_PG_OID_TEXT,
                                             GS_PG_OID_INT8};
     const uint32_t counts[COLUMNS] = {rewriting->record_count, rewriting->record_count, rewriting->record_count,
                                       rewriting->row_count, rewriting->row_count * PLACE_NUMBERS};
-    struct gs_buffer arrays[COLUMNS] = {{0}};
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *result = NULL;
     for (int i = 0; i < COLUMNS; i++) {
-        gs_pg_put_array(&arrays[i], counts[i], types[i]);
-        gs_buffer_append(&arrays[i], rewriting->elements[i].bytes, rewriting->elements[i].length);
-        gs_pg_add_bytes(&parameters, arrays[i].bytes, arrays[i].length);
+        gs_pg_add_array(&parameters, &rewriting->elements[i], counts[i], types[i]);
     }
     gs_pg_add_number(&parameters, postgres->epoch);
-    int error = gs_pg_link_run(&postgres->link, "rewrite", &parameters, &result);
-    PQclear(result);
-    for (int i = 0; i < COLUMNS; i++) {
-        gs_buffer_close(&arrays[i]);
-    }
-    return error;
+    return gs_pg_link_run(&postgres->link, "rewrite", &parameters, NULL);
 }
 
 /* The plain layout needs only one statement. */

@@ -79,6 +79,11 @@ int gs_pg_session_check(struct gs_pg_link *link) {
     return error != 0 ? error : pin_settings(link, synchronous_commit);
 }
 
+int gs_pg_session_open(struct gs_pg_link *link, const char *url, const char *name) {
+    const int error = gs_pg_link_open(link, url, name);
+    return error != 0 ? error : gs_pg_session_check(link);
+}
+
 static int read_pid(struct gs_pg_link *link, const char *sql, int *ret_pid) {
     PGresult *result = NULL;
     int error = gs_pg_link_query(link, sql, &result);

@@ -16,8 +16,7 @@ static const char sizes_query[] =
 int gs_postgres_measure(const char *url, struct gs_sizes *sizes) {
     struct gs_pg_link link = {.wait_ms = GS_PG_CONNECT_MS, .fails_fast = true, .is_derived = true};
     PGresult *result = NULL;
-    int error = gs_pg_link_open(&link, url, "globalstate sizes");
-    error = error != 0 ? error : gs_pg_session_check(&link);
+    int error = gs_pg_session_open(&link, url, "globalstate sizes");
     error = error != 0 ? error : gs_pg_link_limit_locks(&link, LOCK_MS);
     error = error != 0 ? error : gs_pg_link_query(&link, sizes_query, &result);
     for (int i = 0; error == 0 && i < PQntuples(result); i++) {

@@ -35,16 +35,13 @@ int gs_pg_query_split(struct gs_pg_link *link, struct gs_split_state *ret_state)
 }
 
 static int query_part(struct gs_pg_link *link, uint64_t number, struct gs_split_part *part) {
-    struct gs_pg_parameters parameters = {.count = 0};
     PGresult *result = NULL;
-    gs_pg_add_number(&parameters, number);
     int error = gs_pg_link_prepare(link, "", "SELECT path, bytes FROM split_files WHERE part = $1::bigint");
-    error = error != 0 ? error : gs_pg_link_run(link, "", &parameters, &result);
+    error = error != 0 ? error : gs_pg_run_numbers(link, "", &number, 1, &result);
     if (error == 0 && PQntuples(result) == 0) {
         error = GS_ENOTFOUND;
     } else if (error == 0) {
-        const struct gs_slice bytes = gs_slice_make(PQgetvalue(result, 0, 1), (size_t)PQgetlength(result, 0, 1));
-        error = gs_split_row_load_part(PQgetvalue(result, 0, 0), bytes, part);
+        error = gs_split_row_load_part(PQgetvalue(result, 0, 0), gs_pg_bytes(result, 0, 1), part);
     }
     PQclear(result);
     return error;
@@ -95,14 +92,12 @@ static int add_part(struct gs_store *store, uint64_t number, const struct gs_spl
     static const char sql[] = "INSERT INTO split_files VALUES ($1::bigint, $2::text, coalesce($3::bytea, ''))";
     struct gs_postgres *postgres = gs_postgres_of(store);
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *result = NULL;
     gs_pg_add_number(&parameters, number);
     gs_pg_add_bytes(&parameters, part->path, strlen(part->path));
     gs_pg_add_bytes(&parameters, part->bytes.bytes, part->bytes.length);
     int error = gs_pg_connect(postgres, NULL);
     error = error != 0 ? error : gs_pg_link_prepare(&postgres->link, "", sql);
-    error = error != 0 ? error : gs_pg_link_run(&postgres->link, "", &parameters, &result);
-    PQclear(result);
+    error = error != 0 ? error : gs_pg_link_run(&postgres->link, "", &parameters, NULL);
     return report(postgres, error);
 }
 

@@ -17,10 +17,8 @@ static int run(struct gs_store *store, const char *name, const struct gs_pg_para
 static int query(struct gs_store *store, const char *name, const struct gs_state_key *key, uint64_t limit,
                  PGresult **ret_rows) {
     struct gs_pg_parameters parameters = {.count = 0};
-    const struct gs_slice names[] = {key->type, key->id};
-    for (int i = 0; i < 2; i++) {
-        gs_pg_add_bytes(&parameters, names[i].length > 0 ? (const void *)names[i].bytes : "", names[i].length);
-    }
+    gs_pg_add_slice(&parameters, key->type);
+    gs_pg_add_slice(&parameters, key->id);
     gs_pg_add_number(&parameters, key->version);
     if (limit > 0) {
         gs_pg_add_number(&parameters, limit);
@@ -43,7 +41,6 @@ static int list(struct gs_store *store, const struct gs_state_key *from, struct 
 static int drop(struct gs_store *store, const struct gs_state_key *keys, uint32_t count) {
     struct gs_buffer types = {0}, ids = {0}, versions = {0};
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *deleted = NULL;
     for (uint32_t i = 0; i < count; i++) {
         gs_pg_put_text(&types, keys[i].type);
         gs_pg_put_text(&ids, keys[i].id);
@@ -52,8 +49,7 @@ static int drop(struct gs_store *store, const struct gs_state_key *keys, uint32_
     gs_pg_add_array(&parameters, &types, count, GS_PG_OID_TEXT);
     gs_pg_add_array(&parameters, &ids, count, GS_PG_OID_TEXT);
     gs_pg_add_array(&parameters, &versions, count, GS_PG_OID_INT8);
-    int error = run(store, "sweep_states", &parameters, &deleted);
-    PQclear(deleted);
+    int error = run(store, "sweep_states", &parameters, NULL);
     gs_buffer_close(&types);
     gs_buffer_close(&ids);
     gs_buffer_close(&versions);
@@ -63,7 +59,6 @@ static int drop(struct gs_store *store, const struct gs_state_key *keys, uint32_
 static int drop_conflicts(struct gs_store *store, struct gs_shard own, const PGresult *rows) {
     struct gs_buffer numbers = {0};
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *deleted = NULL;
     uint32_t count = 0;
     for (int i = 0; i < PQntuples(rows); i++) {
         if (gs_is_foreign(own, gs_pg_bytes(rows, i, 0), gs_pg_bytes(rows, i, 1))) {
@@ -75,8 +70,7 @@ static int drop_conflicts(struct gs_store *store, struct gs_shard own, const PGr
         return 0;
     }
     gs_pg_add_array(&parameters, &numbers, count, GS_PG_OID_INT8);
-    int error = run(store, "sweep_conflicts", &parameters, &deleted);
-    PQclear(deleted);
+    int error = run(store, "sweep_conflicts", &parameters, NULL);
     gs_buffer_close(&numbers);
     return error;
 }

@@ -26,8 +26,8 @@ static int connect_table(struct pg_table *table) {
     static const char sql[] = "SET lock_timeout = 2000; SET enable_seqscan = off; SET enable_hashjoin = off; "
                               "SET enable_mergejoin = off; SET jit = off; "
                               "DO $$ BEGIN LOCK current_states IN SHARE MODE; END $$";
-    if (gs_pg_link_open(&table->link, table->url, "globalstate states") != 0 ||
-        gs_pg_session_check(&table->link) != 0 || gs_pg_link_command(&table->link, sql) != 0) {
+    if (gs_pg_session_open(&table->link, table->url, "globalstate states") != 0 ||
+        gs_pg_link_command(&table->link, sql) != 0) {
         (void)gs_pg_explain_lock(&table->link);
         gs_pg_link_close(&table->link);
         return GS_ESTORE;

@@ -146,7 +146,7 @@ int gs_pg_send_states(struct gs_pg_link *link, const struct gs_base *base, const
         error = gs_pg_link_lose(link, "the connection was lost");
     }
     if (error == 0 && changes.updated.count + changes.dropped.count + keep->renewed_count > 0) {
-        error = gs_pg_link_send(link, "join_by_index", &(struct gs_pg_parameters){.count = 0});
+        error = gs_pg_link_send(link, "join_by_index", NULL);
     }
     error = error != 0 ? error : send_rows(link, "update_states", &changes.updated, REPLACED);
     error = error != 0 ? error : send_rows(link, "add_states", &changes.added, BODY);

@@ -328,9 +328,8 @@ int gs_pg_row_load(const PGresult *result, int index, struct gs_log_row *ret_row
 }
 
 int gs_pg_log_state(struct gs_postgres *postgres, uint64_t *ret_last_position, struct gs_vector *ret_heads) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_link_run(&postgres->link, "last_position", &none, &result);
+    int error = gs_pg_link_run(&postgres->link, "last_position", NULL, &result);
     if (error != 0) {
         return error;
     }
@@ -346,7 +345,7 @@ int gs_pg_log_state(struct gs_postgres *postgres, uint64_t *ret_last_position, s
     if (*ret_last_position < postgres->base.log_base.position) {
         *ret_last_position = postgres->base.log_base.position;
     }
-    error = gs_pg_link_run(&postgres->link, "heads", &none, &result);
+    error = gs_pg_link_run(&postgres->link, "heads", NULL, &result);
     if (error != 0) {
         return error;
     }
@@ -370,9 +369,8 @@ int gs_pg_log_state(struct gs_postgres *postgres, uint64_t *ret_last_position, s
 }
 
 int gs_pg_log_seqs(struct gs_postgres *postgres, struct gs_vector *ret_heads) {
-    const struct gs_pg_parameters none = {.count = 0};
     PGresult *result = NULL;
-    int error = gs_pg_link_run(&postgres->link, "seqs", &none, &result);
+    int error = gs_pg_link_run(&postgres->link, "seqs", NULL, &result);
     for (int i = 0; error == 0 && i < PQntuples(result); i++) {
         struct gs_head head = {.seq = gs_pg_number(result, i, 1)};
         if (PQgetlength(result, i, 0) != GS_ORIGIN_SIZE) {

@@ -56,18 +56,10 @@ static int add_record(struct run *run, struct gs_slice bytes) {
     return error;
 }
 
-static int read_rows(struct gs_pg_link *link, uint64_t after, uint64_t count, PGresult **ret_rows) {
-    struct gs_pg_parameters parameters = {.count = 0};
-    gs_pg_add_number(&parameters, after);
-    gs_pg_add_number(&parameters, count);
-    gs_pg_add_number(&parameters, GS_PG_SLICE_BYTES);
-    return gs_pg_log_run(link, "slice", &parameters, ret_rows);
-}
-
 /* The result is UINT64_MAX if no record follows. */
 static int find_record(struct gs_pg_link *link, uint64_t after, uint64_t *ret_position) {
     PGresult *rows = NULL;
-    const int error = read_rows(link, after, 1, &rows);
+    const int error = gs_pg_log_slice(link, after, 1, GS_PG_SLICE_BYTES, &rows);
     *ret_position = error == 0 && PQntuples(rows) > 0 ? gs_pg_number(rows, 0, 0) : UINT64_MAX;
     PQclear(rows);
     return error;
@@ -79,7 +71,7 @@ static int read_run(struct gs_pg_link *link, uint64_t end, struct run *run) {
     while (error == 0 && run->last < end && run->bytes < RUN_BYTES_MAX) {
         PGresult *rows = NULL;
         int i = 0;
-        error = read_rows(link, run->last, end - run->last, &rows);
+        error = gs_pg_log_slice(link, run->last, end - run->last, GS_PG_SLICE_BYTES, &rows);
         for (; error == 0 && i < PQntuples(rows) && gs_pg_number(rows, i, 0) <= end; i++) {
             struct gs_log_row row;
             run->last = gs_pg_number(rows, i, 0);
@@ -101,7 +93,6 @@ static int add_run(struct gs_pg_projector *projector, uint64_t after, uint64_t l
     struct gs_pg_link *link = &projector->link;
     struct gs_pg_parameters parameters = {.count = 0};
     struct run run = {.last = after};
-    PGresult *result = NULL;
     uint64_t first = UINT64_MAX;
     uint64_t oldest = 0;
     int error = find_record(link, 0, &oldest);
@@ -113,8 +104,7 @@ static int add_run(struct gs_pg_projector *projector, uint64_t after, uint64_t l
     gs_pg_add_number(&parameters, oldest);
     gs_pg_add_array(&parameters, &run.positions, run.count, GS_PG_OID_INT8);
     gs_pg_add_array(&parameters, &run.keys, run.count, GS_PG_OID_INT8);
-    error = error != 0 ? error : gs_pg_link_run(link, "add_subject_run", &parameters, &result);
-    PQclear(result);
+    error = error != 0 ? error : gs_pg_link_run(link, "add_subject_run", &parameters, NULL);
     gs_buffer_close(&run.positions);
     gs_buffer_close(&run.keys);
     return error;
@@ -125,7 +115,7 @@ int gs_pg_subjects_extend(struct gs_pg_projector *projector, bool *ret_more) {
     if (projector->position < projector->subjects_due) {
         return 0;
     }
-    const int error = gs_pg_link_run(&projector->link, "subject_runs", &(struct gs_pg_parameters){.count = 0}, &result);
+    const int error = gs_pg_link_run(&projector->link, "subject_runs", NULL, &result);
     if (error != 0) {
         return error;
     }

@@ -23,12 +23,8 @@ struct step {
 
 static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_record_fn visit, void *visit_context) {
     struct step *step = context;
-    struct gs_pg_parameters parameters = {.count = 0};
     PGresult *rows = NULL;
-    gs_pg_add_number(&parameters, after);
-    gs_pg_add_number(&parameters, max);
-    gs_pg_add_number(&parameters, READ_BYTES_MAX);
-    int error = gs_pg_log_run(&step->postgres->link, "slice", &parameters, &rows);
+    int error = gs_pg_log_slice(&step->postgres->link, after, max, READ_BYTES_MAX, &rows);
     for (int i = 0; error == 0 && i < PQntuples(rows); i++) {
         struct gs_log_row row;
         error = gs_pg_row_load(rows, i, &row);
@@ -38,24 +34,15 @@ static int read_rows(void *context, uint64_t after, uint32_t max, gs_store_recor
     return error;
 }
 
-/* Builds an array of gathered elements. */
-static void make_array(const struct gs_buffer *elements, uint32_t count, uint32_t type, struct gs_buffer *ret_array) {
-    gs_pg_put_array(ret_array, count, type);
-    gs_buffer_append(ret_array, elements->bytes, elements->length);
-}
-
 static int flush_cuts(struct step *step) {
-    struct gs_buffer arrays[2] = {{0}, {0}};
     struct gs_pg_parameters parameters = {.count = 0};
     struct gs_pg_link *link = &step->postgres->link;
     PGresult *result = NULL;
     if (step->cut_count == 0) {
         return 0;
     }
-    make_array(&step->types, step->cut_count, GS_PG_OID_TEXT, &arrays[0]);
-    make_array(&step->ids, step->cut_count, GS_PG_OID_TEXT, &arrays[1]);
-    gs_pg_add_bytes(&parameters, arrays[0].bytes, arrays[0].length);
-    gs_pg_add_bytes(&parameters, arrays[1].bytes, arrays[1].length);
+    gs_pg_add_array(&parameters, &step->types, step->cut_count, GS_PG_OID_TEXT);
+    gs_pg_add_array(&parameters, &step->ids, step->cut_count, GS_PG_OID_TEXT);
     gs_pg_add_number(&parameters, step->floor);
     gs_pg_add_array(&parameters, &step->needs, step->cut_count, GS_PG_OID_INT8);
     int error = gs_pg_link_run(link, "cut", &parameters, &result);
@@ -66,25 +53,18 @@ static int flush_cuts(struct step *step) {
         error = GS_ECORRUPT;
     }
     PQclear(result);
-    gs_buffer_close(&arrays[0]);
-    gs_buffer_close(&arrays[1]);
     step->types.length = step->ids.length = step->needs.length = 0;
     step->cut_count = 0;
     return error;
 }
 
 static int flush_drops(struct step *step) {
-    struct gs_buffer array = {0};
     struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *result = NULL;
     if (step->drop_count == 0) {
         return 0;
     }
-    make_array(&step->drops, step->drop_count, GS_PG_OID_INT8, &array);
-    gs_pg_add_bytes(&parameters, array.bytes, array.length);
-    int error = gs_pg_link_run(&step->postgres->link, "drop_records", &parameters, &result);
-    PQclear(result);
-    gs_buffer_close(&array);
+    gs_pg_add_array(&parameters, &step->drops, step->drop_count, GS_PG_OID_INT8);
+    int error = gs_pg_link_run(&step->postgres->link, "drop_records", &parameters, NULL);
     return error != 0 ? error : gs_pg_segments_change(&step->postgres->link, &step->removals);
 }
 

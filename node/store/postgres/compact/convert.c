@@ -131,9 +131,7 @@ static int run_stage(struct gs_postgres *postgres, const char *stage, const char
 
 /* The log's newest rows are at the end of their files, so only a rewrite returns the space before them. */
 static int release_space(struct gs_pg_link *link) {
-    link->wait_ms = -1; /* tables of any size */
-    const int error = gs_pg_link_command(link, "VACUUM FULL delta_log, event_versions");
-    link->wait_ms = 0;
+    const int error = gs_pg_link_command_long(link, "VACUUM FULL delta_log, event_versions");
     return error != 0 ? error : gs_pg_layout_analyze(link);
 }
 

@@ -246,12 +246,8 @@ static void put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
 }
 
 static int add_month(struct gs_pg_projector *projector, int month) {
-    struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *result = NULL;
-    gs_pg_add_number(&parameters, gs_pg_month_start(month) / 1000);
-    const int error = gs_pg_link_run(&projector->link, "add_month", &parameters, &result);
-    PQclear(result);
-    return error;
+    const uint64_t seconds = gs_pg_month_start(month) / 1000;
+    return gs_pg_run_numbers(&projector->link, "add_month", &seconds, 1, NULL);
 }
 
 static int send_rows(struct gs_pg_slice *slice) {

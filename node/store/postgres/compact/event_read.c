@@ -1,5 +1,6 @@
 #include "node/store/postgres/compact/event_read.h"
 
+#include "gossip/bytes.h"
 #include "node/store/postgres/copy.h"
 
 #include <string.h>
@@ -40,10 +41,7 @@ static struct gs_version_vector load_vector(struct gs_slice array, struct gs_are
     vector.pairs = gs_arena_alloc(arena, (1 + (array.length / ELEMENT_SIZE)) * sizeof *vector.pairs);
     uint32_t origin = 1;
     for (size_t end = ARRAY_HEAD_SIZE + ELEMENT_SIZE; end <= array.length; end += ELEMENT_SIZE, origin++) {
-        uint64_t seq = 0;
-        for (size_t at = end - sizeof seq; at < end; at++) {
-            seq = seq << 8 | array.bytes[at];
-        }
+        const uint64_t seq = gs_get_be(array.bytes + end - 8, 8);
         if (seq != 0) {
             vector.pairs[vector.count++] = (struct gs_version_pair){.origin = origin, .seq = seq};
         }

@@ -3,7 +3,6 @@
 #include "node/store/postgres/copy.h"
 
 #include <stdio.h>
-#include <string.h>
 
 enum { NUMBER = 2, FIRST_TEXT = 128 }; /* markers; the rest of a pattern is ASCII */
 
@@ -66,10 +65,6 @@ static struct gs_slice next_token(const uint8_t *at, const uint8_t *end) {
     return gs_slice_make(at, (size_t)(after - at));
 }
 
-static bool is_text(struct gs_slice slice, const char *text) {
-    return gs_slice_compare(slice, gs_slice_make(text, strlen(text))) == 0;
-}
-
 bool gs_event_template_split(struct gs_event_template *template, struct gs_slice json, struct gs_slice id) {
     const uint8_t *end = json.bytes + json.length;
     bool fits = json.length <= GS_TEMPLATE_JSON_MAX;
@@ -89,7 +84,7 @@ bool gs_event_template_split(struct gs_event_template *template, struct gs_slice
             gs_buffer_byte(&template->pattern, '"');
             fits = is_key || expects_name ? add_name(template, text) : add_text(template, text);
             gs_buffer_byte(&template->pattern, '"');
-            expects_name = is_key && is_in_ops && depth == 2 && (is_text(text, "op") || is_text(text, "path"));
+            expects_name = is_key && is_in_ops && depth == 2 && (gs_slice_is(text, "op") || gs_slice_is(text, "path"));
         } else if (is_letter(first)) {
             fits = add_text(template, token);
         } else if (first == '-' || is_digit(first)) {

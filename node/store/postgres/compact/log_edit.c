@@ -24,13 +24,6 @@ static int decode(struct loaded *loaded) {
     return gs_segment_decode_records(stored->records, stored->last, stored->last, &loaded->records);
 }
 
-static int run(struct gs_pg_link *link, const char *name, const struct gs_pg_parameters *parameters) {
-    PGresult *result = NULL;
-    const int error = gs_pg_link_run(link, name, parameters, &result);
-    PQclear(result);
-    return error;
-}
-
 int gs_pg_segments_lock(struct gs_postgres *postgres) {
     const uint64_t epoch = postgres->epoch;
     return postgres->link.is_compact ? gs_pg_run_numbers(&postgres->link, "lock_segments", &epoch, 1, NULL) : 0;
@@ -66,7 +59,7 @@ static int change_segment(struct gs_pg_link *link, struct loaded *loaded, const 
                                    gs_segment_find(changes, loaded->stored.first)->record.length == 0;
         error = gs_pg_new_segment_make(&made, is_first_gone ? loaded->records.rows[0].position : loaded->stored.first,
                                        loaded->stored.last, &loaded->records, &loaded->lists);
-        error = error != 0 ? error : run(link, "put_segment", &made.parameters);
+        error = error != 0 ? error : gs_pg_link_run(link, "put_segment", &made.parameters, NULL);
     }
     gs_pg_new_segment_close(&made);
     return error;
@@ -119,7 +112,7 @@ static int run_with_rows(struct gs_pg_link *link, const char *name, const struct
     for (int i = 0; i < count; i++) {
         gs_pg_add_array(&parameters, &arrays[i], segment->count, types[i]);
     }
-    int error = run(link, name, &parameters);
+    int error = gs_pg_link_run(link, name, &parameters, NULL);
     for (int i = 0; i < 6; i++) {
         gs_buffer_close(&arrays[i]);
     }

@@ -32,18 +32,6 @@ struct query {
     uint64_t bytes; /* of the records in `result` */
 };
 
-int gs_pg_run_numbers(struct gs_pg_link *link, const char *name, const uint64_t *numbers, int count,
-                      PGresult **ret_result) {
-    struct gs_pg_parameters parameters = {.count = 0};
-    PGresult *unused = NULL;
-    for (int i = 0; i < count; i++) {
-        gs_pg_add_number(&parameters, numbers[i]);
-    }
-    const int error = gs_pg_link_run(link, name, &parameters, ret_result != NULL ? ret_result : &unused);
-    PQclear(unused);
-    return error;
-}
-
 int gs_pg_segment_after(struct gs_pg_link *link, uint64_t after, struct gs_pg_stored_segment *ret_stored) {
     PQclear(ret_stored->result);
     *ret_stored = (struct gs_pg_stored_segment){.first = UINT64_MAX, .last = UINT64_MAX};

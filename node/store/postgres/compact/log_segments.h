@@ -40,9 +40,6 @@ struct gs_pg_stored_segment {
     struct gs_slice records, lists;
 };
 
-/* log_read.c: runs a statement whose parameters are `count` numbers. `ret_result` may be NULL. */
-int gs_pg_run_numbers(struct gs_pg_link *link, const char *name, const uint64_t *numbers, int count,
-                      PGresult **ret_result);
 /* Replaces `ret_stored`, which is zeroed at first, with the first segment that ends after the position `after`. If
  * there is none, `first` is UINT64_MAX. The caller clears `result`. */
 int gs_pg_segment_after(struct gs_pg_link *link, uint64_t after, struct gs_pg_stored_segment *ret_stored);
