@@ -1,4 +1,5 @@
 #include "node/front/listen.h"
+#include "node/service/request/text.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -13,14 +14,8 @@ enum {
 };
 
 static bool parse_port(const char *text, in_port_t *ret_port) {
-    uint32_t port = 0;
-    size_t length = strlen(text);
-    bool ok = length >= 1 && length <= 5;
-    for (size_t i = 0; ok && i < length; i++) {
-        ok = text[i] >= '0' && text[i] <= '9';
-        port = port * 10 + (uint32_t)(text[i] - '0');
-    }
-    if (ok && port <= UINT16_MAX) {
+    uint64_t port = 0;
+    if (strlen(text) <= 5 && gs_digits_parse(gs_text_slice(text), &port) && port <= UINT16_MAX) {
         *ret_port = htons((uint16_t)port);
         return true;
     }

@@ -32,20 +32,6 @@ static int check_host(const struct gs_http_head *head, struct gs_fault *fault) {
     return error;
 }
 
-static int parse_length(struct gs_slice text, uint64_t *ret_length, struct gs_fault *fault) {
-    uint64_t length = 0;
-    bool ok = text.length > 0 && text.length <= 18; /* fits, whatever the digits are */
-    for (size_t i = 0; ok && i < text.length; i++) {
-        ok = text.bytes[i] >= '0' && text.bytes[i] <= '9';
-        length = length * 10 + (uint64_t)(text.bytes[i] - '0');
-    }
-    if (!ok) {
-        return gs_problem_set(&fault->problem, GS_EREQUEST, "Content-Length", "is not a valid length");
-    }
-    *ret_length = length;
-    return 0;
-}
-
 static int check_length(const struct gs_http_head *head, struct gs_http_framing *framing, struct gs_fault *fault) {
     struct gs_slice length;
     struct gs_slice encoding;
@@ -70,7 +56,9 @@ static int check_length(const struct gs_http_head *head, struct gs_http_framing 
     }
     if (length.bytes != NULL) {
         framing->has_length = true;
-        return parse_length(length, &framing->length, fault);
+        if (!gs_digits_parse(length, &framing->length)) {
+            return gs_problem_set(&fault->problem, GS_EREQUEST, "Content-Length", "is not a valid length");
+        }
     }
     return 0;
 }

@@ -1,6 +1,7 @@
 #include "node/service/access/audit_reason.h"
 
 #include "node/base/clock.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/codec.h>
 
@@ -74,7 +75,6 @@ int gs_audit_reason_accept(const struct gs_service *service, const struct gs_pri
     if (error != 0) {
         return error;
     }
-    const void *copy = gs_arena_copy(arena, text, length);
-    *ret_reason = gs_slice_make(copy, length);
+    *ret_reason = gs_text_copy(arena, gs_slice_make(text, length));
     return 0;
 }

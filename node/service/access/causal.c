@@ -15,14 +15,10 @@ int gs_request_wait_ms(const struct gs_request *request, const char *header, uin
         *ret_ms = GS_CAUSAL_WAIT_DEFAULT_MS;
         return error;
     }
-    uint32_t ms = 0;
+    uint64_t ms = 0;
     text = gs_digits_trim_fraction(text);
-    bool valid = text.length >= 1 && text.length <= 9;
-    for (size_t i = 0; i < text.length && valid; i++) {
-        valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';
-        ms = ms * 10 + (uint32_t)(text.bytes[i] - '0');
-    }
-    *ret_ms = ms < GS_CAUSAL_WAIT_MAX_MS ? ms : GS_CAUSAL_WAIT_MAX_MS;
+    const bool valid = text.length <= 9 && gs_digits_parse(text, &ms);
+    *ret_ms = ms < GS_CAUSAL_WAIT_MAX_MS ? (uint32_t)ms : GS_CAUSAL_WAIT_MAX_MS;
     return valid ? 0 : gs_problem_set(&fault->problem, GS_EINVAL, header, "must be a number of milliseconds");
 }
 
@@ -63,9 +59,7 @@ static int write_rest(struct gs_request *request, const struct gs_causal_token *
         gs_causal_token_write_mark(gs_causal_gate_shard(gate), gs_gateway_is_successor(gateway), &out);
         gs_buffer_text(&out, text);
     }
-    const void *copy = gs_arena_copy(&request->arena, out.bytes, out.length);
-    request->fault.causal_token = gs_slice_make(copy, out.length);
-    gs_buffer_close(&out);
+    request->fault.causal_token = gs_text_move(&request->arena, &out);
     return GS_ETOKENLOST;
 }
 

@@ -79,8 +79,7 @@ static int take_schemas(struct gs_request *request, struct gs_response *response
     const struct job *job = request->state;
     struct gs_buffer parsed = {0};
     const int error = gs_json_parse_response(gs_contents_of(&response->body), &parsed, &fault->problem);
-    const struct gs_slice list = gs_text_copy(&request->arena, gs_contents_of(&parsed));
-    gs_buffer_close(&parsed);
+    const struct gs_slice list = gs_text_move(&request->arena, &parsed);
     response->body.length = 0;
     if (error != 0) {
         return error;

@@ -76,9 +76,7 @@ static int remove_action(struct gs_request *request, struct gs_response *respons
     struct gs_buffer names = {0};
     gs_write_array(&names, 1);
     gs_write_str(&names, name.bytes, name.length);
-    const void *copy = gs_arena_copy(&request->arena, names.bytes, names.length);
-    const struct gs_backend_request plan = {.removed_actions = gs_slice_make(copy, names.length)};
-    gs_buffer_close(&names);
+    const struct gs_backend_request plan = {.removed_actions = gs_text_move(&request->arena, &names)};
     response->status = 204;
     return gs_await_plan(request, &plan);
 }
@@ -115,8 +113,7 @@ static int complete(struct gs_request *request, struct gs_slice *document, struc
     gs_buffer_append(&map, document->bytes, document->length);
     const int error =
         gs_value_kind(*document) == GS_KIND_MAP ? gs_action_definition_complete(&map, &fault->problem) : 0;
-    *document = gs_slice_make(gs_arena_copy(&request->arena, map.bytes, map.length), map.length);
-    gs_buffer_close(&map);
+    *document = gs_text_move(&request->arena, &map);
     return error;
 }
 

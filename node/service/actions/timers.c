@@ -116,12 +116,10 @@ int gs_handle_delete_timer(struct gs_request *request, struct gs_response *respo
         gs_write_map(&condition, 1);
         gs_write_str(&condition, "contains", strlen("contains"));
         gs_write_uint(&condition, gs_query_uint(request, "at"));
-        const struct gs_slice value = {gs_arena_copy(&command->arena, condition.bytes, condition.length),
-                                       condition.length};
+        const struct gs_slice value = gs_text_move(&command->arena, &condition);
         removal->ops[0] = (struct gs_op){.kind = GS_OP_REQUIRE, .path = removal->ops[1].path, .value = value};
         removal->change.ops = removal->ops;
         removal->change.op_count = 2;
-        gs_buffer_close(&condition);
     }
     removal->write = (struct gs_write){.event_type = gs_text_slice(GS_TIMER_DELETED_EVENT_TYPE),
                                        .actor = request->principal->subject,

@@ -41,19 +41,6 @@ static void write_ban(const struct gs_ban *ban, struct gs_buffer *out) {
     gs_json_end_object(out);
 }
 
-static int read_reason(struct gs_slice value, struct gs_slice *ret_reason, struct gs_fault *fault) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    struct gs_slice text =
-        gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, GS_BAN_REASON_MAX) : (struct gs_slice){0};
-    if (reader.error != 0 || text.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "must be a string of 1 to %d bytes",
-                              GS_BAN_REASON_MAX);
-    }
-    *ret_reason = text;
-    return 0;
-}
-
 /* An absent or null value means a permanent ban. */
 static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, struct gs_fault *fault) {
     uint64_t ms = 0;
@@ -72,13 +59,12 @@ static int read_until(struct gs_slice value, uint64_t now_ms, uint64_t *ret_ms, 
 }
 
 /* A ban needs a reason, and may have an end; a lifting may have a reason. */
-static int read_body(struct gs_request *request, bool bans, struct gs_arena *arena, struct gs_ban *ban,
-                     struct gs_fault *fault) {
+static int read_body(struct gs_request *request, bool bans, struct gs_ban *ban, struct gs_fault *fault) {
     struct gs_slice values[MEMBERS] = {{0}};
-    int error =
-        gs_request_parse_members(request, BODY_DEPTH_MAX, arena, member_names, bans ? MEMBERS : UNTIL, values, fault);
+    int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, member_names, bans ? MEMBERS : UNTIL,
+                                         values, fault);
     if (error == 0 && (bans || values[REASON].length > 0)) {
-        error = read_reason(values[REASON], &ban->reason, fault);
+        error = gs_member_text(values[REASON], "/reason", GS_BAN_REASON_MAX, &ban->reason, &fault->problem);
     }
     return error != 0 ? error : read_until(values[UNTIL], ban->at_ms, &ban->until_ms, fault);
 }
@@ -138,7 +124,7 @@ static int check_bannable(const struct gs_request *request, const struct gs_ban 
 int gs_handle_ban_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban ban = {.by = request->principal->subject, .at_ms = gs_wall_ms(), .banned = true};
     int error = gs_subject_read(request, &ban.subject, fault);
-    error = error != 0 ? error : read_body(request, true, &request->arena, &ban, fault);
+    error = error != 0 ? error : read_body(request, true, &ban, fault);
     error = error != 0 ? error : check_bannable(request, &ban, fault);
     error = error != 0 ? error : check_replaced(request, &ban, fault);
     if (error == 0) {
@@ -148,16 +134,16 @@ int gs_handle_ban_subject(struct gs_request *request, struct gs_response *respon
     return error != 0 ? error : decide(request, &ban);
 }
 
-static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ban *ret_ban, struct gs_fault *fault) {
+static int find(struct gs_request *request, struct gs_ban *ret_ban, struct gs_fault *fault) {
     struct gs_slice subject;
     int error = gs_subject_read(request, &subject, fault);
     if (error != 0) {
         return error;
     }
     struct gs_bans *bans = gs_gateway_bans(request->service->gateway);
-    error = gs_bans_find(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
+    error = gs_bans_find(bans, subject, gs_removal_clock_ms(), &request->arena, ret_ban);
     if (error == GS_ENOTFOUND && gs_actor_is_player(subject)) {
-        error = gs_bans_find_by_player_id(bans, subject, gs_removal_clock_ms(), arena, ret_ban);
+        error = gs_bans_find_by_player_id(bans, subject, gs_removal_clock_ms(), &request->arena, ret_ban);
     }
     if (error == GS_ENOTFOUND) {
         return gs_problem_set(&fault->problem, error, NULL, "the subject is not banned");
@@ -168,8 +154,8 @@ static int find(struct gs_request *request, struct gs_arena *arena, struct gs_ba
 int gs_handle_unban_subject(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban lifting = {.by = request->principal->subject, .at_ms = gs_wall_ms()};
     struct gs_ban ban = {0};
-    int error = read_body(request, false, &request->arena, &lifting, fault);
-    error = error != 0 ? error : find(request, &request->arena, &ban, fault);
+    int error = read_body(request, false, &lifting, fault);
+    error = error != 0 ? error : find(request, &ban, fault);
     if (error == 0 && !gs_actor_is_player(ban.subject) && gs_actor_is_player(request->target.segments[1])) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "subject",
                               "is blocked by a ban that also blocks a server with its subject; to lift it, unban %.*s",
@@ -183,28 +169,26 @@ int gs_handle_unban_subject(struct gs_request *request, struct gs_response *resp
 
 int gs_handle_get_ban(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_ban ban = {0};
-    struct gs_arena arena = {0};
-    int error = find(request, &arena, &ban, fault);
+    int error = find(request, &ban, fault);
     if (error == 0) {
         ban.reason.length = gs_principal_has(request->principal, GS_SCOPE_AUDIT_READ) ? ban.reason.length : 0;
         response->status = 200;
         gs_preview_tag(request, digest_of(&ban));
         write_ban(&ban, &response->body);
     }
-    gs_arena_close(&arena);
     return error;
 }
 
 int gs_handle_list_bans(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     (void)fault;
     struct gs_buffer *out = &response->body;
-    struct gs_arena arena = {0};
     struct gs_ban *bans = NULL;
     char id[GS_BAN_ID_SIZE];
     uint32_t count = 0;
     bool more = false;
     gs_bans_list(gs_gateway_bans(request->service->gateway), gs_query_text(request, "cursor"),
-                 (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &arena, &bans, &count, &more);
+                 (uint32_t)gs_query_uint(request, "limit"), gs_removal_clock_ms(), &request->arena, &bans, &count,
+                 &more);
     response->status = 200;
     gs_json_object(out, NULL);
     gs_json_array(out, "items");
@@ -218,6 +202,5 @@ int gs_handle_list_bans(struct gs_request *request, struct gs_response *response
         gs_json_null(out, "next");
     }
     gs_json_end_object(out);
-    gs_arena_close(&arena);
     return 0;
 }

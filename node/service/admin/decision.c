@@ -16,11 +16,10 @@ static void await_regions(struct gs_command *command, uint32_t stored_in) {
 
 static void make_op(struct gs_arena *arena, const char *name, struct gs_slice value, struct gs_op *ret_op) {
     struct gs_slice *path = gs_arena_alloc(arena, sizeof *path);
-    const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
     *path = gs_text_slice(name);
     *ret_op = (struct gs_op){.kind = value.length > 0 ? GS_OP_SET : GS_OP_UNSET,
                              .path = {.depth = 1, .names = path},
-                             .value = gs_slice_make(copy, value.length)};
+                             .value = gs_text_copy(arena, value)};
 }
 
 /* What the event sets, in `ret_ops`, which has room for OPS_MAX. */
@@ -44,11 +43,10 @@ static void make_write(const struct gs_request *request, const struct gs_admin_d
     struct gs_write_change *change = gs_arena_alloc(arena, sizeof *change);
     struct gs_write *write = gs_arena_alloc(arena, sizeof *write);
     uint32_t count = 0;
-    const void *id = gs_arena_copy(arena, decision->id.bytes, decision->id.length);
     make_ops(arena, decision, ops, &count);
     *change = (struct gs_write_change){
         .aggregate_type = gs_text_slice(decision->type),
-        .aggregate_id = gs_slice_make(id, decision->id.length),
+        .aggregate_id = gs_text_copy(arena, decision->id),
         .kind = decision->value.length > 0 ? GS_WRITE_OPS : GS_WRITE_DELETE,
         .ops = ops,
         .op_count = count,

@@ -1,6 +1,7 @@
 #include "node/service/admin/development.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/runtime/gateway/controls.h"
 #include "node/service/access/budget.h"
 #include "node/service/context.h"
@@ -43,11 +44,8 @@ static int read_move(const struct gs_slice values[CLOCK_MEMBERS], int64_t *ret_m
         return gs_problem_set(problem, GS_EINVAL, NULL, "give only one of advanceMs, now and time");
     }
     if (values[TIME].length > 0) {
-        struct gs_reader reader;
         uint64_t ms = 0;
-        gs_reader_init(&reader, values[TIME].bytes, values[TIME].length);
-        const struct gs_slice text = gs_read_str(&reader, SIZE_MAX);
-        if (reader.error != 0 || gs_time_parse(text, &ms) != 0) {
+        if (gs_time_parse(gs_item_text(values[TIME]), &ms) != 0) {
             return gs_problem_set(problem, GS_EINVAL, "/time", "must be a time like 2100-01-31T12:00:00Z");
         }
         *ret_ms = (int64_t)ms;

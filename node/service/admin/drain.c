@@ -1,6 +1,7 @@
 /* POST and DELETE /cluster/drain: a region lends its homes and rights before a planned stop, and gets them back
  * (node/core/drain/drain.h). The request repeats its command until the other regions have applied the change. */
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
 #include "node/service/admin/health.h"
@@ -96,14 +97,12 @@ static int start(struct gs_request *request, struct gs_drain_request asked) {
 static int read_target(struct gs_request *request, struct gs_slice *ret_region, struct gs_fault *fault) {
     static const char *const names[] = {"to"};
     struct gs_slice value = {0};
-    struct gs_reader reader;
     int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, names, 1, &value, fault);
     if (error != 0 || value.length == 0) {
         return error;
     }
-    gs_reader_init(&reader, value.bytes, value.length);
-    *ret_region = gs_read_str(&reader, GS_REGION_NAME_MAX);
-    return reader.error == 0 && ret_region->length > 0
+    *ret_region = gs_item_text(value);
+    return ret_region->length > 0 && ret_region->length <= GS_REGION_NAME_MAX
                ? 0
                : gs_problem_set(&fault->problem, GS_EINVAL, "/to",
                                 "must be the name of a region, as in {\"to\":\"us-east\"}");

@@ -82,10 +82,7 @@ int gs_handle_dismiss_lost_writes(struct gs_request *request, struct gs_response
 /* Each member that is there must be a text, and one of ours. */
 static int check_members(struct gs_slice body, struct gs_fault *fault) {
     static const char *const names[] = {"reason", "keep", "others", "importer"};
-    struct gs_reader reader;
     uint32_t known = 0;
-    gs_reader_init(&reader, body.bytes, body.length);
-    uint32_t count = gs_read_map(&reader, UINT32_MAX);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         struct gs_slice value = gs_map_get(body, names[i]);
         if (value.length > 0 && gs_item_text(value).length == 0) {
@@ -95,9 +92,10 @@ static int check_members(struct gs_slice body, struct gs_fault *fault) {
         }
         known += value.length > 0 ? 1 : 0;
     }
-    return known == count ? 0
-                          : gs_problem_set(&fault->problem, GS_EINVAL, "",
-                                           "only the members reason, keep, others and importer are allowed");
+    return known == gs_items_of(body).left
+               ? 0
+               : gs_problem_set(&fault->problem, GS_EINVAL, "",
+                                "only the members reason, keep, others and importer are allowed");
 }
 
 static int read_wish(struct gs_request *request, struct gs_arena *arena, struct wish *ret_wish,

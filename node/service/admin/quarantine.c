@@ -7,6 +7,7 @@
 #include "node/service/request/text.h"
 #include "node/service/state/writing.h"
 
+#include "node/base/items.h"
 #include "node/base/secret_types.h"
 #include "node/model/command.h"
 #include "node/model/render/render.h"
@@ -68,15 +69,12 @@ static int read_reason(struct gs_request *request, struct gs_arena *arena, struc
         return gs_problem_set(&fault->problem, GS_EINVAL, "", "the body must be an object");
     }
     struct gs_slice reason = gs_map_get(body, "reason");
-    struct gs_reader reader;
-    gs_reader_init(&reader, body.bytes, body.length);
-    if (gs_read_map(&reader, UINT32_MAX) != 1 || gs_value_kind(reason) != GS_KIND_STR) {
+    if (gs_items_of(body).left != 1 || gs_value_kind(reason) != GS_KIND_STR) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/reason",
                               "the body must have exactly one member: reason, a string");
     }
-    gs_reader_init(&reader, reason.bytes, reason.length);
-    struct gs_slice text = gs_read_str(&reader, REASON_BYTES_MAX);
-    if (reader.error != 0 || text.length == 0) {
+    const size_t length = gs_item_text(reason).length;
+    if (length == 0 || length > REASON_BYTES_MAX) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/reason", "must have 1 to %d bytes", REASON_BYTES_MAX);
     }
     *ret_reason = reason;

@@ -18,32 +18,18 @@ enum { RIGHTS_TO, REASON, MEMBERS };
 
 static const char *const member_names[MEMBERS] = {"rightsTo", "reason"};
 
-static int read_text(struct gs_slice value, const char *field, size_t max, struct gs_slice *ret_text,
-                     struct gs_fault *fault) {
-    struct gs_reader reader;
-    if (value.length == 0) {
-        return 0;
-    }
-    gs_reader_init(&reader, value.bytes, value.length);
-    struct gs_slice text = gs_value_kind(value) == GS_KIND_STR ? gs_read_str(&reader, max) : (struct gs_slice){0};
-    if (reader.error != 0 || text.length == 0) {
-        return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be a string of 1 to %d bytes", (int)max);
-    }
-    *ret_text = text;
-    return 0;
-}
-
 /* {"rightsTo": "REGION", "reason": "…"}, both optional. */
 static int read_body(struct gs_request *request, struct gs_command *command, struct gs_fault *fault) {
     struct gs_slice values[MEMBERS] = {{0}};
     struct gs_slice reason = {0};
     int error =
         gs_request_parse_members(request, BODY_DEPTH_MAX, &command->arena, member_names, MEMBERS, values, fault);
-    if (error == 0) {
-        error = read_text(values[RIGHTS_TO], "/rightsTo", GS_REGION_NAME_MAX, &command->request.retire.heir, fault);
+    if (error == 0 && values[RIGHTS_TO].length > 0) {
+        error = gs_member_text(values[RIGHTS_TO], "/rightsTo", GS_REGION_NAME_MAX, &command->request.retire.heir,
+                               &fault->problem);
     }
-    if (error == 0) {
-        error = read_text(values[REASON], "/reason", REASON_BYTES_MAX, &reason, fault);
+    if (error == 0 && values[REASON].length > 0) {
+        error = gs_member_text(values[REASON], "/reason", REASON_BYTES_MAX, &reason, &fault->problem);
     }
     gs_request_audit_remark(request, reason);
     command->request.retire.reason = values[REASON];

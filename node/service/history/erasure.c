@@ -10,6 +10,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/model/erasure.h"
 #include "node/model/ownership.h"
 
@@ -85,14 +86,12 @@ static int await_record(struct gs_request *request, gs_step_fn next) {
 
 int gs_erasure_read_reason(struct gs_request *request, struct gs_slice *ret_reason, struct gs_fault *fault) {
     static const char *const names[] = {"reason"};
-    struct gs_slice body = {0};
     struct gs_slice value = {0};
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
-    error = error != 0 ? error : gs_members_read(body, "", names, 1, &value, &fault->problem);
+    const int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, names, 1, &value, fault);
     if (error != 0) {
         return error;
     }
-    *ret_reason = gs_map_text(body, "reason");
+    *ret_reason = gs_item_text(value);
     if (ret_reason->length == 0 || ret_reason->length > GS_ERASURE_REASON_MAX) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/reason",
                               "must be a string of 1 to %d bytes, as in {\"reason\":\"ticket 4711\"}",

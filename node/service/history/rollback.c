@@ -69,21 +69,6 @@ static int read_time(struct gs_slice value, struct rollback *rollback, struct gs
                : gs_problem_set(problem, GS_EINVAL, "/to", "must be a time (RFC 3339)");
 }
 
-static int read_reason(struct gs_slice value, struct rollback *rollback, struct gs_problem *problem) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    if (value.bytes == NULL) {
-        return 0;
-    }
-    if (gs_value_kind(value) == GS_KIND_STR) {
-        rollback->reason = gs_read_str(&reader, SIZE_MAX);
-    }
-    if (rollback->reason.length < 1 || rollback->reason.length > REASON_BYTES_MAX) {
-        return gs_problem_set(problem, GS_EINVAL, "/reason", "must be a string of 1 to %d bytes", REASON_BYTES_MAX);
-    }
-    return 0;
-}
-
 /* Ids as events have them, each once. */
 static int read_events(struct gs_slice value, struct rollback *rollback, struct gs_problem *problem) {
     struct gs_reader reader;
@@ -151,7 +136,9 @@ static int read_body(struct rollback *rollback, struct gs_fault *fault) {
     rollback->options.events = rollback->goal.events;
     rollback->options.event_count = rollback->goal.event_count;
     rollback->goal.keeps_timers = rollback->options.keeps_timers;
-    return error != 0 ? error : read_reason(members[3], rollback, problem);
+    return error != 0 || members[3].bytes == NULL
+               ? error
+               : gs_member_text(members[3], "/reason", REASON_BYTES_MAX, &rollback->reason, problem);
 }
 
 static void write_detached(const struct rollback *rollback, struct gs_slice *ret_detached) {
@@ -161,9 +148,7 @@ static void write_detached(const struct rollback *rollback, struct gs_slice *ret
     } else {
         gs_rollback_write_data(&rollback->plan, rollback->reason, &map);
     }
-    const void *copy = gs_arena_copy(&rollback->command->arena, map.bytes, map.length);
-    *ret_detached = gs_slice_make(copy, map.length);
-    gs_buffer_close(&map);
+    *ret_detached = gs_text_move(&rollback->command->arena, &map);
 }
 
 /* The same key for another aggregate or another goal is another request. */

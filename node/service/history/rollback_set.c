@@ -2,6 +2,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/core/rules/rules.h"
 #include "node/core/timers/timers.h"
 #include "node/history/event_cursor.h"
@@ -137,9 +138,7 @@ static bool commutes(const struct gs_op *op, const struct gs_change *change) {
 
 /* The same, and the op also leaves the change as far from a bound as it was, or further. */
 static bool spares(const struct gs_op *op, const struct gs_change *change) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, op->value.bytes, op->value.length);
-    return is_elsewhere(op, change) || (commutes(op, change) && (gs_read_int(&reader) < 0) != (change->by < 0));
+    return is_elsewhere(op, change) || (commutes(op, change) && (gs_item_integer(op->value) < 0) != (change->by < 0));
 }
 
 static bool holds_for_all(const struct gs_rollback_part *part, const struct gs_event *event,
@@ -223,10 +222,8 @@ static bool touches(const struct gs_op *op, const struct gs_schema_field *field)
 }
 
 static bool may_gain(const struct gs_op *op) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, op->value.bytes, op->value.length);
     const bool is_increment = op->kind == GS_OP_INCREMENT || op->kind == GS_OP_INCREMENT_ONCE;
-    return !is_increment || gs_read_int(&reader) >= 0;
+    return !is_increment || gs_item_integer(op->value) >= 0;
 }
 
 /* Returns the name of a rule that validates a step rather than a state, and that the plan would bypass; or NULL. */

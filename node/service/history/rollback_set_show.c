@@ -1,4 +1,5 @@
 /* Describes a rollback over several aggregates, for its event and for the response. */
+#include "node/base/items.h"
 #include "node/service/history/rollback_difference.h"
 #include "node/service/history/rollback_set.h"
 #include "node/service/history/rollback_show.h"
@@ -27,11 +28,8 @@ static uint32_t write_joined(const struct gs_rollback_set *set, const char *name
     uint32_t count = 0;
     for (uint32_t i = 0; i < set->count; i++) {
         const struct gs_slice array = gs_map_get(data_of(set->parts[i], &data), name);
-        struct gs_reader reader;
-        gs_reader_init(&reader, array.bytes, array.length);
-        for (uint32_t left = array.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--, count++) {
-            const struct gs_slice item = gs_skip_value(&reader);
-            gs_buffer_append(&items, item.bytes, item.length);
+        for (struct gs_items item = gs_items_of(array); gs_items_next(&item); count++) {
+            gs_buffer_append(&items, item.value.bytes, item.value.length);
         }
     }
     if (count > 0) {
@@ -85,11 +83,9 @@ static bool is_counter(int type) {
 }
 
 static int64_t read_counter(const struct gs_aggregate *state, const struct gs_path *path, struct gs_buffer *scratch) {
-    struct gs_reader reader;
     scratch->length = 0;
     const int type = gs_aggregate_field(state, path, scratch);
-    gs_reader_init(&reader, scratch->bytes, scratch->length);
-    return is_counter(type) ? gs_read_int(&reader) : 0;
+    return is_counter(type) ? gs_item_integer(gs_contents_of(scratch)) : 0;
 }
 
 static int write_counter(void *context, const struct gs_path *path, int type) {

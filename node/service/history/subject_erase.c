@@ -9,6 +9,7 @@
 #include "node/service/state/writing.h"
 
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/base/system/job_health.h"
 #include "node/model/actor.h"
 
@@ -28,20 +29,16 @@ struct waiting {
 /* {"cursor"?: "POSITION", "hideActor"?: true} */
 static int read_body(struct gs_request *request, struct waiting *waiting, struct gs_fault *fault) {
     static const char *const names[] = {"cursor", "hideActor"};
-    struct gs_slice body = {0};
     struct gs_slice members[2] = {{0}};
-    struct gs_reader reader;
     uint64_t position = 0;
-    int error = gs_request_parse_body(request, BODY_DEPTH_MAX, &request->arena, &body, fault);
-    error = error != 0 ? error : gs_members_read(body, "", names, 2, members, &fault->problem);
-    gs_reader_init(&reader, members[1].bytes, members[1].length);
-    if (error == 0 && members[1].bytes != NULL && !gs_read_bool(&reader)) {
+    const int error = gs_request_parse_members(request, BODY_DEPTH_MAX, &request->arena, names, 2, members, fault);
+    if (error == 0 && members[1].bytes != NULL && !gs_item_is_true(members[1])) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/hideActor",
                               "must be true or absent, because an erasure always hides the actor in all regions");
     }
     waiting->has_cursor = members[0].bytes != NULL;
     if (error == 0 && waiting->has_cursor &&
-        (!gs_digits_parse(gs_map_text(body, "cursor"), &position) || position == 0 ||
+        (!gs_digits_parse(gs_item_text(members[0]), &position) || position == 0 ||
          gs_subject_erasure_status(request, waiting->subject) == GS_SUBJECT_NOT_ERASED)) {
         return gs_problem_set(&fault->problem, GS_EINVAL, "/cursor", "is not a cursor returned by an erasure");
     }

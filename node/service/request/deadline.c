@@ -3,6 +3,7 @@
 #include "node/base/clock.h"
 #include "node/runtime/gateway/gateway_overload.h"
 #include "node/service/context.h"
+#include "node/service/request/text.h"
 #include "node/service/route.h"
 
 /* This share of a deadline is left for the way to the node and back. */
@@ -13,11 +14,7 @@ enum { QUEUE_SHARE = 8 /* this share of a deadline may be planned for the front'
 void gs_deadline_read(struct gs_request *request) {
     const struct gs_slice text = gs_request_preference(request, "deadline");
     uint64_t ms = 0;
-    bool is_valid = text.length >= 1 && text.length <= DIGITS_MAX;
-    for (size_t i = 0; is_valid && i < text.length; i++) {
-        is_valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';
-        ms = ms * 10 + (uint64_t)(text.bytes[i] - '0');
-    }
+    const bool is_valid = text.length <= DIGITS_MAX && gs_digits_parse(text, &ms);
     const uint64_t margin_ms = ms / MARGIN_SHARE < MARGIN_MAX_MS ? ms / MARGIN_SHARE : MARGIN_MAX_MS;
     request->deadline_ms = is_valid ? request->begun_us / 1000 + ms - margin_ms : 0;
 }

@@ -12,10 +12,7 @@
 static struct gs_slice quote(struct gs_slice text, struct gs_arena *arena) {
     struct gs_buffer out = {0};
     gs_json_write_string(text.bytes, text.length, &out);
-    const void *copy = gs_arena_copy(arena, out.bytes, out.length);
-    struct gs_slice quoted = gs_slice_make(copy, out.length);
-    gs_buffer_close(&out);
-    return quoted;
+    return gs_text_move(arena, &out);
 }
 
 int gs_field_parse(struct gs_slice text, struct gs_arena *arena, struct gs_shown_field *ret_field) {

@@ -2,6 +2,7 @@
 
 #include "node/service/request/text.h"
 
+#include "node/base/items.h"
 #include "node/model/command.h"
 
 #include <globalstate/json.h>
@@ -25,7 +26,7 @@ void gs_field_join(char ret_field[GS_FIELD_SIZE], const char *prefix, struct gs_
     ret_field[length] = '\0';
 }
 
-static int member_problem(const char *prefix, const char *member, const char *what, struct gs_problem *problem) {
+int gs_member_reject(const char *prefix, const char *member, const char *what, struct gs_problem *problem) {
     char field[GS_FIELD_SIZE];
     gs_field_join(field, prefix, gs_text_slice(member));
     return gs_problem_set(problem, GS_EINVAL, field, "%s", what);
@@ -62,14 +63,9 @@ int gs_members_read(struct gs_slice value, const char *prefix, const char *const
 
 int gs_member_name(struct gs_slice value, const char *prefix, const char *member, struct gs_slice *ret_name,
                    struct gs_problem *problem) {
-    struct gs_slice name = {0};
-    if (gs_value_kind(value) == GS_KIND_STR) {
-        struct gs_reader reader;
-        gs_reader_init(&reader, value.bytes, value.length);
-        name = gs_read_str(&reader, SIZE_MAX);
-    }
+    const struct gs_slice name = gs_item_text(value);
     if (!gs_id_valid(name)) {
-        return member_problem(
+        return gs_member_reject(
             prefix, member,
             value.bytes == NULL ? "is missing" : "must be a string of 1 to 128 of the characters A-Z a-z 0-9 _ . : -",
             problem);
@@ -78,11 +74,21 @@ int gs_member_name(struct gs_slice value, const char *prefix, const char *member
     return 0;
 }
 
+int gs_member_text(struct gs_slice value, const char *field, size_t max, struct gs_slice *ret_text,
+                   struct gs_problem *problem) {
+    const struct gs_slice text = gs_item_text(value);
+    if (text.length == 0 || text.length > max) {
+        return gs_problem_set(problem, GS_EINVAL, field, "must be a string of 1 to %zu bytes", max);
+    }
+    *ret_text = text;
+    return 0;
+}
+
 int gs_member_uint(struct gs_slice value, const char *prefix, const char *member, uint64_t *ret_number,
                    struct gs_problem *problem) {
     int64_t number = 0;
     if (!gs_whole_read(value, &number) || number < 0) {
-        return member_problem(prefix, member, "must be a non-negative integer", problem);
+        return gs_member_reject(prefix, member, "must be a non-negative integer", problem);
     }
     *ret_number = (uint64_t)number;
     return 0;
@@ -91,18 +97,16 @@ int gs_member_uint(struct gs_slice value, const char *prefix, const char *member
 int gs_member_bool(struct gs_slice value, const char *prefix, const char *member, bool *ret_flag,
                    struct gs_problem *problem) {
     if (gs_value_kind(value) != GS_KIND_BOOL) {
-        return member_problem(prefix, member, "must be true or false", problem);
+        return gs_member_reject(prefix, member, "must be true or false", problem);
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    *ret_flag = gs_read_bool(&reader);
+    *ret_flag = gs_item_is_true(value);
     return 0;
 }
 
 int gs_member_array(struct gs_slice value, const char *prefix, const char *member, struct gs_reader *ret_reader,
                     uint32_t *ret_count, struct gs_problem *problem) {
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
-        return member_problem(prefix, member, "must be an array", problem);
+        return gs_member_reject(prefix, member, "must be an array", problem);
     }
     gs_reader_init(ret_reader, value.bytes, value.length);
     *ret_count = gs_read_array(ret_reader, UINT32_MAX);

@@ -14,9 +14,14 @@ void gs_field_join(char ret_field[GS_FIELD_SIZE], const char *prefix, struct gs_
 int gs_members_read(struct gs_slice value, const char *prefix, const char *const *names, uint32_t count,
                     struct gs_slice *ret_values, struct gs_problem *problem);
 
+/* Returns GS_EINVAL, with the field "prefix/member" and the detail `what`. */
+int gs_member_reject(const char *prefix, const char *member, const char *what, struct gs_problem *problem);
+
 /* What a member must be. Each: GS_EINVAL with the field, also when the member is missing. */
 int gs_member_name(struct gs_slice value, const char *prefix, const char *member, struct gs_slice *ret_name,
                    struct gs_problem *problem); /* a string that gs_id_valid holds for */
+int gs_member_text(struct gs_slice value, const char *field, size_t max, struct gs_slice *ret_text,
+                   struct gs_problem *problem); /* a string of 1 to `max` bytes */
 int gs_member_uint(struct gs_slice value, const char *prefix, const char *member, uint64_t *ret_number,
                    struct gs_problem *problem);
 int gs_member_bool(struct gs_slice value, const char *prefix, const char *member, bool *ret_flag,

@@ -4,7 +4,7 @@
 #include "node/service/context.h"
 #include "node/service/request/text.h"
 
-enum { DIGITS_MAX = 18, NAME_SHOWN_MAX = 64, TIME_MAX = 64, OFFSET_SIZE = 6 /* "+02:00" */ };
+enum { NAME_SHOWN_MAX = 64, TIME_MAX = 64, OFFSET_SIZE = 6 /* "+02:00" */ };
 
 struct gs_slice gs_digits_trim_fraction(struct gs_slice text) {
     size_t end = text.length;
@@ -12,19 +12,6 @@ struct gs_slice gs_digits_trim_fraction(struct gs_slice text) {
         end--;
     }
     return end > 1 && end < text.length && text.bytes[end - 1] == '.' ? gs_slice_make(text.bytes, end - 1) : text;
-}
-
-bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number) {
-    uint64_t number = 0;
-    bool ok = text.length >= 1 && text.length <= DIGITS_MAX;
-    for (size_t i = 0; ok && i < text.length; i++) {
-        ok = text.bytes[i] >= '0' && text.bytes[i] <= '9';
-        number = number * 10 + (uint64_t)(text.bytes[i] - '0');
-    }
-    if (ok) {
-        *ret_number = number;
-    }
-    return ok;
 }
 
 static bool read_number(struct gs_slice text, uint64_t *ret_number) {

@@ -5,6 +5,7 @@
 #ifndef GS_NODE_SERVICE_QUERY_H
 #define GS_NODE_SERVICE_QUERY_H
 
+#include "node/service/request/text.h"
 #include "node/service/route.h"
 
 /* Validates the request's query parameters. Returns GS_EINVAL or GS_EREQUEST, and fills in `fault`, if one is unknown,
@@ -23,7 +24,5 @@ uint64_t gs_query_time(const struct gs_request *request, const char *name, uint6
 
 /* Removes a fraction of zeros, so that "10.0" reads as "10". Any other text is returned unchanged. */
 struct gs_slice gs_digits_trim_fraction(struct gs_slice text);
-/* Parses a number of 1 to 18 digits. */
-bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number);
 
 #endif

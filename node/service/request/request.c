@@ -34,18 +34,8 @@ void gs_request_init(struct gs_request *request, const struct gs_request_head *h
 }
 
 static bool id_valid(const char *id) {
-    size_t length = strlen(id);
-    if (length < 1 || length > GS_REQUEST_ID_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        char c = id[i];
-        if (!((c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
-              c == '.')) {
-            return false;
-        }
-    }
-    return true;
+    const size_t length = strspn(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.");
+    return length >= 1 && length <= GS_REQUEST_ID_MAX && id[length] == '\0';
 }
 
 /* A walk through all 64-bit numbers from a random start. */
@@ -141,8 +131,7 @@ int gs_request_parse_body(struct gs_request *request, int depth_max, struct gs_a
         fault->problem.code = error = GS_EBODY;
     }
     if (error == 0) {
-        const uint8_t *copy = gs_arena_copy(arena, value.bytes, value.length);
-        *ret_value = gs_slice_make(copy, value.length);
+        *ret_value = gs_text_copy(arena, gs_slice_make(value.bytes, value.length));
     }
     gs_buffer_close(&value);
     return error;

@@ -3,15 +3,7 @@
 #include "node/core/write/dot_names.h"
 #include "node/service/request/text.h"
 
-static int hex_digit(uint8_t c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    if (c >= 'a' && c <= 'f') {
-        return c - 'a' + 10;
-    }
-    return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
+#include <sodium.h>
 
 /* `plus`: what a "+" stands for. A NUL follows what is decoded: regexec reads up to one, whatever length it has. */
 static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, struct gs_slice *ret_decoded,
@@ -21,14 +13,11 @@ static int decode(struct gs_slice text, uint8_t plus, struct gs_arena *arena, st
     for (size_t i = 0; i < text.length; i++) {
         uint8_t c = text.bytes[i];
         if (c == '%') {
-            bool room = text.length - i > 2;
-            int high = room ? hex_digit(text.bytes[i + 1]) : -1;
-            int low = room ? hex_digit(text.bytes[i + 2]) : -1;
-            if (high < 0 || low < 0) {
+            if (text.length - i <= 2 ||
+                sodium_hex2bin(&c, 1, (const char *)text.bytes + i + 1, 2, NULL, NULL, NULL) != 0) {
                 return gs_problem_set(&fault->problem, GS_EREQUEST, NULL,
                                       "the URL has a \"%%\" that is not followed by two hexadecimal digits");
             }
-            c = (uint8_t)(high << 4 | low);
             i += 2;
         } else if (c == '+') {
             c = plus;

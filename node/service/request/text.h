@@ -17,6 +17,13 @@ static inline struct gs_slice gs_text_copy(struct gs_arena *arena, struct gs_sli
     return gs_slice_make(gs_arena_copy(arena, text.bytes, text.length), text.length);
 }
 
+/* Copies the buffer's bytes into `arena` likewise, and closes the buffer. */
+static inline struct gs_slice gs_text_move(struct gs_arena *arena, struct gs_buffer *buffer) {
+    const struct gs_slice copy = gs_text_copy(arena, gs_slice_make(buffer->bytes, buffer->length));
+    gs_buffer_close(buffer);
+    return copy;
+}
+
 /* gs_buffer_text for a string literal. It is inlined, so that the length and the copy are compiled as constants. */
 static inline __attribute__((always_inline)) void gs_text_append(struct gs_buffer *out, const char *literal) {
     const size_t length = strlen(literal);
@@ -59,6 +66,20 @@ static inline bool gs_slice_next(struct gs_slice *rest, char separator, struct g
     *ret_part = gs_slice_trim(gs_slice_make(rest->bytes, length));
     *rest = at == NULL ? (struct gs_slice){0} : gs_slice_make(at + 1, rest->length - length - 1);
     return true;
+}
+
+/* Parses a number of 1 to 18 digits. */
+static inline bool gs_digits_parse(struct gs_slice text, uint64_t *ret_number) {
+    uint64_t number = 0;
+    bool ok = text.length >= 1 && text.length <= 18;
+    for (size_t i = 0; ok && i < text.length; i++) {
+        ok = text.bytes[i] >= '0' && text.bytes[i] <= '9';
+        number = number * 10 + (uint64_t)(text.bytes[i] - '0');
+    }
+    if (ok) {
+        *ret_number = number;
+    }
+    return ok;
 }
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/service/state/event_item.h"
 
+#include "node/base/items.h"
 #include "node/model/import.h"
 #include "node/service/request/members.h"
 #include "node/service/request/text.h"
@@ -177,18 +178,16 @@ static int parse_one(const struct parsing *parsing, struct gs_event_item *item,
 static int parse_name(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
                       struct gs_write *write) {
     if (value.bytes != NULL && write->change_count > 1) {
-        char field[GS_FIELD_SIZE];
-        gs_field_join(field, item->prefix, gs_text_slice(member_names[ONCE]));
-        return gs_problem_set(parsing->problem, GS_EINVAL, field,
-                              "is only for an event of one aggregate, like {\"aggregateType\":\"player\","
-                              "\"aggregateId\":\"ada\",\"eventType\":\"reward\",\"once\":\"daily-31\",\"ops\":[…]}");
+        return gs_member_reject(item->prefix, member_names[ONCE],
+                                "is only for an event of one aggregate, like {\"aggregateType\":\"player\","
+                                "\"aggregateId\":\"ada\",\"eventType\":\"reward\",\"once\":\"daily-31\",\"ops\":[…]}",
+                                parsing->problem);
     }
     struct gs_write_change *change = (struct gs_write_change *)write->changes; /* in the parser's arena */
     if (value.bytes != NULL && change->has_new_id) {
-        char field[GS_FIELD_SIZE];
-        gs_field_join(field, item->prefix, gs_text_slice(member_names[ONCE]));
-        return gs_problem_set(parsing->problem, GS_EINVAL, field,
-                              "is not allowed beside \"prefix\", because each request creates another aggregate");
+        return gs_member_reject(item->prefix, member_names[ONCE],
+                                "is not allowed beside \"prefix\", because each request creates another aggregate",
+                                parsing->problem);
     }
     return gs_change_name_read(value, item->prefix, &change->once, parsing->problem);
 }
@@ -200,9 +199,8 @@ static int parse_used_names(const struct parsing *parsing, const struct gs_event
         return 0;
     }
     if (item->several || change->once.length > 0) {
-        char field[GS_FIELD_SIZE];
-        gs_field_join(field, item->prefix, gs_text_slice(member_names[USED_NAMES]));
-        return gs_problem_set(parsing->problem, GS_EINVAL, field, "cannot be combined with \"changes\" or \"once\"");
+        return gs_member_reject(item->prefix, member_names[USED_NAMES],
+                                "cannot be combined with \"changes\" or \"once\"", parsing->problem);
     }
     change->used_names = value;
     return 0;
@@ -212,9 +210,8 @@ static int parse_home(const struct parsing *parsing, const struct gs_event_item 
                       struct gs_write *write) {
     struct gs_write_change *change = (struct gs_write_change *)write->changes; /* in the parser's arena */
     if (value.bytes != NULL && item->several) {
-        char field[GS_FIELD_SIZE];
-        gs_field_join(field, item->prefix, gs_text_slice(member_names[HOME]));
-        return gs_problem_set(parsing->problem, GS_EINVAL, field, "cannot be combined with \"changes\"");
+        return gs_member_reject(item->prefix, member_names[HOME], "cannot be combined with \"changes\"",
+                                parsing->problem);
     }
     return value.bytes == NULL
                ? 0
@@ -223,9 +220,7 @@ static int parse_home(const struct parsing *parsing, const struct gs_event_item 
 
 static int parse_event_type(const struct parsing *parsing, const struct gs_event_item *item, struct gs_slice value,
                             struct gs_write *write) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    if (value.bytes == NULL || !gs_is_admin_import(gs_read_str(&reader, SIZE_MAX))) {
+    if (!gs_is_admin_import(gs_item_text(value))) {
         return gs_event_type_read(value, item->prefix, &write->event_type, parsing->problem);
     }
     if ((parsing->request->principal->scopes & GS_SCOPE_ADMIN) == 0) {
@@ -250,10 +245,8 @@ static int parse_item(const struct parsing *parsing, struct gs_event_item *item,
     } else {
         for (int i = TYPE; i < CHANGE_MEMBER_COUNT && error == 0; i++) {
             if (members[i].bytes != NULL) {
-                char field[GS_FIELD_SIZE];
-                gs_field_join(field, item->prefix, gs_text_slice(member_names[i]));
-                error = gs_problem_set(parsing->problem, GS_EINVAL, field,
-                                       "must be inside \"changes\" when the event has \"changes\"");
+                error = gs_member_reject(item->prefix, member_names[i],
+                                         "must be inside \"changes\" when the event has \"changes\"", parsing->problem);
             }
         }
         if (error == 0) {
@@ -279,9 +272,7 @@ int gs_event_item_parse(const struct gs_request *request, struct gs_event_item *
     if (error != 0) {
         return error;
     }
-    struct gs_slice subject = request->principal->subject;
-    const void *actor = gs_arena_copy(arena, subject.bytes, subject.length);
-    write.actor = gs_slice_make(actor, subject.length);
+    write.actor = gs_text_copy(arena, request->principal->subject);
     *ret_write = write;
     return 0;
 }

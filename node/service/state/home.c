@@ -2,6 +2,7 @@
  * first takes ownership, and then writes the transfer as an event. */
 #include "node/service/state/home.h"
 
+#include "node/base/items.h"
 #include "node/core/home/home.h"
 #include "node/service/access/audit.h"
 #include "node/service/access/causal.h"
@@ -79,25 +80,23 @@ int gs_handle_get_state_home(struct gs_request *request, struct gs_response *res
     struct gs_slice id;
     int error = gs_request_aggregate(request, &type, &id, fault);
     (void)response;
-    struct gs_command *command = error == 0 ? ask_home(request, type, id) : NULL;
-    if (command != NULL) {
-        command->request.home.of_pools = gs_query_is(request, "pools", "true");
+    if (error != 0) {
+        return error;
     }
-    return error != 0 ? error : gs_await_json(request, command);
+    struct gs_command *command = ask_home(request, type, id);
+    command->request.home.of_pools = gs_query_is(request, "pools", "true");
+    return gs_await_json(request, command);
 }
 
 static int read_region(struct gs_request *request, struct gs_arena *arena, struct gs_slice *ret_region,
                        struct gs_fault *fault) {
     struct gs_slice value = {0};
-    struct gs_reader reader;
     int error = gs_request_parse_members(request, BODY_DEPTH_MAX, arena, member_names, 1, &value, fault);
     if (error != 0) {
         return error;
     }
-    gs_reader_init(&reader, value.bytes, value.length);
-    bool is_text = value.length > 0 && gs_value_kind(value) == GS_KIND_STR;
-    *ret_region = is_text ? gs_read_str(&reader, GS_REGION_NAME_MAX) : (struct gs_slice){0};
-    return is_text && reader.error == 0 && gs_region_name_valid((const char *)ret_region->bytes, ret_region->length)
+    *ret_region = gs_item_text(value);
+    return gs_region_name_valid((const char *)ret_region->bytes, ret_region->length)
                ? 0
                : gs_problem_set(&fault->problem, GS_EINVAL, "/region", "must be the name of a region");
 }
@@ -233,8 +232,6 @@ void gs_request_name_homes(struct gs_request *request, const struct gs_command *
         struct gs_buffer list = {0};
         gs_buffer_append(&list, request->homes.bytes, request->homes.length);
         gs_buffer_printf(&list, "%s%s", list.length > 0 ? ", " : "", region);
-        const void *kept = gs_arena_copy(&request->arena, list.bytes, list.length);
-        request->homes = gs_slice_make(kept, list.length);
-        gs_buffer_close(&list);
+        request->homes = gs_text_move(&request->arena, &list);
     }
 }

@@ -1,4 +1,5 @@
 #include "node/service/state/new_ids.h"
+#include "node/service/request/text.h"
 
 #include <globalstate/json_document.h>
 
@@ -36,7 +37,5 @@ void gs_new_ids_report(struct gs_request *request, const struct gs_command *comm
         }
     }
     gs_json_end_array(&json);
-    const void *copy = gs_arena_copy(&request->arena, json.bytes, json.length);
-    fault->created = gs_slice_make(copy, json.length);
-    gs_buffer_close(&json);
+    fault->created = gs_text_move(&request->arena, &json);
 }

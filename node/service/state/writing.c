@@ -1,5 +1,6 @@
 #include "node/service/state/writing.h"
 
+#include "node/base/items.h"
 #include "node/model/internal_types.h"
 #include "node/model/render/render.h"
 #include "node/service/access/audit.h"
@@ -259,10 +260,8 @@ int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slic
     struct gs_slice type;
     int error = gs_member_name(value, prefix, "eventType", &type, problem);
     if (error == 0 && gs_name_is_reserved(type)) {
-        char field[GS_FIELD_SIZE];
-        gs_field_join(field, prefix, gs_text_slice("eventType"));
-        error =
-            gs_problem_set(problem, GS_EINVAL, field, "types that begin with \"gs.\" are reserved for internal use");
+        error = gs_member_reject(prefix, "eventType", "types that begin with \"gs.\" are reserved for internal use",
+                                 problem);
     }
     if (error == 0) {
         *ret_type = type;
@@ -272,12 +271,7 @@ int gs_event_type_read(struct gs_slice value, const char *prefix, struct gs_slic
 
 int gs_change_name_read(struct gs_slice value, const char *prefix, struct gs_slice *ret_name,
                         struct gs_problem *problem) {
-    struct gs_slice name = {0};
-    if (value.bytes != NULL && gs_value_kind(value) == GS_KIND_STR) {
-        struct gs_reader reader;
-        gs_reader_init(&reader, value.bytes, value.length);
-        name = gs_read_str(&reader, SIZE_MAX);
-    }
+    const struct gs_slice name = gs_item_text(value);
     if (value.bytes != NULL &&
         (name.length == 0 || name.length > GS_NAME_BYTES_MAX || memchr(name.bytes, 0, name.length) != NULL)) {
         char field[GS_FIELD_SIZE];
@@ -293,9 +287,7 @@ static int check_object(struct gs_slice value, const char *prefix, const char *m
     if (value.bytes == NULL || gs_value_kind(value) == GS_KIND_MAP) {
         return 0;
     }
-    char field[GS_FIELD_SIZE];
-    gs_field_join(field, prefix, gs_text_slice(member));
-    return gs_problem_set(problem, GS_EINVAL, field, "must be an object");
+    return gs_member_reject(prefix, member, "must be an object", problem);
 }
 
 static int detached_problem(int error, struct gs_slice data, const char *prefix, struct gs_problem *problem) {
@@ -339,8 +331,7 @@ int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char
         error = reader.error != 0 ? GS_EDEPTH : 0;
     }
     if (error == 0) {
-        const void *copy = gs_arena_copy(arena, map.bytes, map.length);
-        *ret_detached = gs_slice_make(copy, map.length);
+        *ret_detached = gs_text_copy(arena, gs_contents_of(&map));
     }
     gs_buffer_close(&map);
     return error == 0 ? 0 : detached_problem(error, data, prefix, problem);
@@ -350,14 +341,10 @@ int gs_detached_build(struct gs_slice data, struct gs_slice metadata, const char
 static int read_stored_in(const struct gs_request *request, uint32_t *ret_regions, struct gs_fault *fault) {
     struct gs_slice text = {0};
     int error = gs_request_header(request, "Stored-In", &text, fault);
-    uint32_t regions = 0;
+    uint64_t regions = 0;
     text = gs_digits_trim_fraction(text);
-    bool valid = text.length >= 1 && text.length <= 3;
-    for (size_t i = 0; i < text.length && valid; i++) {
-        valid = text.bytes[i] >= '0' && text.bytes[i] <= '9';
-        regions = regions * 10 + (uint32_t)(text.bytes[i] - '0');
-    }
-    *ret_regions = regions;
+    const bool valid = text.length <= 3 && gs_digits_parse(text, &regions);
+    *ret_regions = (uint32_t)regions;
     if (error != 0 || text.bytes == NULL || (valid && regions > 0)) {
         return error;
     }

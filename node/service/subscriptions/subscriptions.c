@@ -97,7 +97,7 @@ static int read_number(struct gs_slice value, const char *name, uint64_t min, ui
     int error = gs_member_uint(value, "", name, &number, &fault->problem);
     if (error == 0 && (number < min || (number > max && !clamps))) {
         char field[GS_FIELD_SIZE];
-        gs_field_join(field, "", gs_slice_make(name, strlen(name)));
+        gs_field_join(field, "", gs_text_slice(name));
         return gs_problem_set(&fault->problem, GS_EINVAL, field, "must be an integer from %llu to %llu",
                               (unsigned long long)min, (unsigned long long)max);
     }
