@@ -86,11 +86,7 @@ static void write_filtered(const struct gs_principal *principal, struct gs_slice
         if (on_path && path.bytes == NULL && !covers(principal, &walk)) {
             continue;
         }
-        gs_json_name(out, NULL);
-        if (walk.is_map) {
-            gs_buffer_append(out, walk.name.bytes, walk.name.length);
-            gs_buffer_byte(out, ':');
-        }
+        gs_json_walk_write_name(&walk, out);
         struct gs_slice value = gs_json_walk_value(&walk);
         if (on_path && path.bytes != NULL && (value.bytes[0] == '{' || value.bytes[0] == '[')) {
             write_filtered(principal, value, path, out);

@@ -157,14 +157,11 @@ static void write_document(struct gs_slice json, struct gs_buffer *out) {
         if (!is_allowed(walk.name)) {
             continue;
         }
-        gs_json_name(out, NULL);
-        gs_buffer_append(out, walk.name.bytes, walk.name.length);
-        gs_buffer_byte(out, ':');
+        gs_json_walk_write_name(&walk, out);
         if (gs_slice_is(walk.name, "\"items\"")) {
             write_items(&walk, out);
         } else {
-            const struct gs_slice value = gs_json_walk_value(&walk);
-            gs_buffer_append(out, value.bytes, value.length);
+            gs_json_raw(out, NULL, gs_json_walk_value(&walk));
         }
     }
     gs_buffer_text(out, walk.is_map ? "}" : "");

@@ -66,16 +66,6 @@ int gs_fields_read(struct gs_request *request, struct gs_fields *ret_fields, str
     return error;
 }
 
-static void write_slice(struct gs_slice slice, struct gs_buffer *out) {
-    gs_buffer_append(out, slice.bytes, slice.length);
-}
-
-static void write_name(const struct gs_json_walk *member, struct gs_buffer *out) {
-    gs_json_name(out, NULL);
-    write_slice(member->name, out);
-    gs_buffer_byte(out, ':');
-}
-
 /* Writes the selected members of an object at `depth`, whose path is `at`. Returns true if it wrote any. */
 static bool write_object(const struct gs_fields *fields, struct gs_json_walk *inside, struct gs_slice *at,
                          uint32_t depth, struct gs_buffer *out);
@@ -102,9 +92,9 @@ static bool write_member(const struct gs_fields *fields, struct gs_json_walk *me
     if (!whole && (!part || member->open.bytes[0] != '{')) {
         return false;
     }
-    write_name(member, out);
+    gs_json_walk_write_name(member, out);
     if (whole) {
-        write_slice(gs_json_walk_value(member), out);
+        gs_json_raw(out, NULL, gs_json_walk_value(member));
         return true;
     }
     struct gs_json_walk inside = gs_json_walk_into(member->open);
@@ -174,12 +164,9 @@ static void write_concerned(const struct gs_fields *fields, struct gs_gateway *g
     }
     gs_buffer_byte(out, json.bytes[0]);
     while (gs_json_walk_next(&walk)) {
-        if (walk.is_map && concerns(fields, &renames, walk.name)) {
-            write_name(&walk, out);
-            write_slice(gs_json_walk_value(&walk), out);
-        } else if (!walk.is_map && concerns(fields, &renames, gs_json_member(walk.open, "path"))) {
-            gs_json_name(out, NULL);
-            write_slice(gs_json_walk_value(&walk), out);
+        if (concerns(fields, &renames, walk.is_map ? walk.name : gs_json_member(walk.open, "path"))) {
+            gs_json_walk_write_name(&walk, out);
+            gs_json_raw(out, NULL, gs_json_walk_value(&walk));
         }
     }
     gs_buffer_byte(out, walk.is_map ? '}' : ']');
@@ -192,7 +179,7 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway 
     struct gs_json_walk walk = gs_json_walk_into(document);
     gs_buffer_text(out, walk.is_map ? "{" : "null");
     while (gs_json_walk_next(&walk)) {
-        write_name(&walk, out);
+        gs_json_walk_write_name(&walk, out);
         if (gs_slice_is(walk.name, "\"state\"")) {
             struct gs_json_walk inside = gs_json_walk_into(walk.open);
             write_state(fields, &inside, out);
@@ -202,7 +189,7 @@ void gs_fields_write_document(const struct gs_fields *fields, struct gs_gateway 
         } else if (gs_slice_is(walk.name, "\"conflicts\"") || gs_slice_is(walk.name, "\"rights\"")) {
             write_concerned(fields, gateway, gs_json_string(gs_json_member(document, "aggregateType")), walk.open, out);
         } else {
-            write_slice(gs_json_walk_value(&walk), out);
+            gs_json_raw(out, NULL, gs_json_walk_value(&walk));
         }
     }
     gs_buffer_text(out, walk.is_map ? "}" : "");
@@ -213,9 +200,9 @@ static void write_list(const struct gs_fields *fields, struct gs_gateway *gatewa
     struct gs_json_walk walk = gs_json_walk_into(list);
     gs_buffer_byte(out, '{');
     while (gs_json_walk_next(&walk)) {
-        write_name(&walk, out);
+        gs_json_walk_write_name(&walk, out);
         if (!gs_slice_is(walk.name, "\"items\"")) {
-            write_slice(gs_json_walk_value(&walk), out);
+            gs_json_raw(out, NULL, gs_json_walk_value(&walk));
             continue;
         }
         struct gs_json_walk item = gs_json_walk_into(walk.open);

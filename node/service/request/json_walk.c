@@ -1,5 +1,6 @@
 #include "node/service/request/json_walk.h"
 
+#include <globalstate/json_document.h>
 #include <string.h>
 
 /* Returns the position after the string that begins at `at`. */
@@ -48,6 +49,14 @@ struct gs_slice gs_json_walk_value(struct gs_json_walk *walk) {
         walk->next = cut_before(open, skip_value(open.bytes, open.bytes + open.length));
     }
     return gs_slice_make(open.bytes, (size_t)(walk->next.bytes - open.bytes));
+}
+
+void gs_json_walk_write_name(const struct gs_json_walk *walk, struct gs_buffer *out) {
+    gs_json_name(out, NULL);
+    if (walk->is_map) {
+        gs_buffer_append(out, walk->name.bytes, walk->name.length);
+        gs_buffer_byte(out, ':');
+    }
 }
 
 void gs_json_walk_leave(struct gs_json_walk *walk, const struct gs_json_walk *inside) {

@@ -29,6 +29,9 @@ bool gs_json_walk_next(struct gs_json_walk *walk);
 /* Returns exactly the bytes of the current value. */
 struct gs_slice gs_json_walk_value(struct gs_json_walk *walk);
 
+/* Begins a copy of the current member or element: appends a comma if one is needed, and a member's name. */
+void gs_json_walk_write_name(const struct gs_json_walk *walk, struct gs_buffer *out);
+
 /* Tells `walk` where its current object or array ends, so that it need not scan the value again. `inside` is an
  * iterator over that value, and must have reached its end. */
 void gs_json_walk_leave(struct gs_json_walk *walk, const struct gs_json_walk *inside);

@@ -1,5 +1,6 @@
 #include "node/service/request/message_pack.h"
 
+#include <globalstate/delta.h>
 #include <math.h>
 #include <msgpack.h>
 #include <stdio.h>
@@ -121,25 +122,16 @@ static uint32_t size_of(const msgpack_object *container) {
     return container->type == MSGPACK_OBJECT_MAP ? container->via.map.size : container->via.array.size;
 }
 
-static void append_name(struct gs_buffer *pointer, struct gs_slice name) {
-    for (size_t i = 0; i < name.length && pointer->length <= GS_PROBLEM_FIELD_MAX; i++) {
-        if (name.bytes[i] == '~' || name.bytes[i] == '/') {
-            gs_buffer_text(pointer, name.bytes[i] == '~' ? "~0" : "~1");
-        } else {
-            gs_buffer_byte(pointer, name.bytes[i]);
-        }
-    }
-}
-
 /* The problem's field is the JSON Pointer of the current value. */
 static int reject(const struct walk *walk, int error, const char *detail) {
     struct gs_buffer pointer = {0};
     for (int i = 0; i < walk->depth; i++) {
         const struct level *level = &walk->levels[i];
-        gs_buffer_byte(&pointer, '/');
         if (level->container->type == MSGPACK_OBJECT_MAP) {
-            append_name(&pointer, text_of(&level->container->via.map.ptr[level->begun - 1].key));
+            const struct gs_slice name = text_of(&level->container->via.map.ptr[level->begun - 1].key);
+            gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, &pointer);
         } else {
+            gs_buffer_byte(&pointer, '/');
             gs_buffer_number(&pointer, level->begun - 1);
         }
     }
@@ -258,10 +250,8 @@ int gs_msgpack_parse(struct gs_slice bytes, int depth_max, struct gs_buffer *out
     /* The input is well-formed, so only memory can be missing. */
     bool decoded =
         msgpack_unpack_next(&tree, (const char *)bytes.bytes, bytes.length, &offset) == MSGPACK_UNPACK_SUCCESS;
-    error = decoded ? write_tree(&walk, &tree.data) : 0;
+    error = decoded ? write_tree(&walk, &tree.data)
+                    : gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
     msgpack_unpacked_destroy(&tree);
-    if (error == 0 && !decoded) {
-        error = gs_problem_set(problem, GS_ENOMEM, NULL, "%s", gs_error_message(GS_ENOMEM));
-    }
     return error;
 }

@@ -21,34 +21,13 @@ bool gs_outline_is_wanted(const struct gs_request *request) {
     return gs_query_text(request, "outline").bytes != NULL;
 }
 
-/* The comma, and in an object the name. */
-static void begin_entry(const struct gs_json_walk *walk, struct gs_buffer *out) {
-    gs_json_name(out, NULL);
-    if (walk->is_map) {
-        gs_buffer_append(out, walk->name.bytes, walk->name.length);
-        gs_buffer_byte(out, ':');
-    }
-}
-
-static void copy_value(struct gs_json_walk *walk, struct gs_buffer *out) {
-    struct gs_slice value = gs_json_walk_value(walk);
-    gs_buffer_append(out, value.bytes, value.length);
-}
-
 static void step_down(const struct gs_json_walk *walk, uint64_t index, struct gs_buffer *pointer) {
-    gs_buffer_byte(pointer, '/');
-    if (!walk->is_map) {
-        char digits[24];
-        (void)snprintf(digits, sizeof digits, "%llu", (unsigned long long)index);
-        gs_buffer_text(pointer, digits);
-    }
-    for (size_t i = 1; i + 1 < walk->name.length; i++) {
-        uint8_t byte = walk->name.bytes[i];
-        if (byte == '~' || byte == '/') {
-            gs_buffer_text(pointer, byte == '~' ? "~0" : "~1");
-        } else {
-            gs_buffer_byte(pointer, byte);
-        }
+    if (walk->is_map) {
+        const struct gs_slice name = gs_json_string(walk->name);
+        gs_path_write(&(struct gs_path){.depth = 1, .names = &name}, pointer);
+    } else {
+        gs_buffer_byte(pointer, '/');
+        gs_buffer_number(pointer, index);
     }
 }
 
@@ -56,7 +35,7 @@ static void step_down(const struct gs_json_walk *walk, uint64_t index, struct gs
 static void write_value(struct outline *outline, struct gs_json_walk *at) {
     uint8_t bracket = at->open.bytes[0];
     if (bracket != '{' && bracket != '[') {
-        copy_value(at, &outline->out);
+        gs_json_raw(&outline->out, NULL, gs_json_walk_value(at));
         return;
     }
     struct gs_json_walk inside = gs_json_walk_into(at->open);
@@ -65,7 +44,7 @@ static void write_value(struct outline *outline, struct gs_json_walk *at) {
     gs_buffer_byte(&outline->out, bracket);
     for (; gs_json_walk_next(&inside); count++) {
         if (count < outline->most) {
-            begin_entry(&inside, &outline->out);
+            gs_json_walk_write_name(&inside, &outline->out);
             step_down(&inside, count, &outline->pointer);
             write_value(outline, &inside);
             outline->pointer.length = length;
@@ -87,7 +66,7 @@ static void write_document(struct outline *outline, struct gs_slice document) {
     struct gs_json_walk walk = gs_json_walk_into(document);
     gs_buffer_text(out, walk.is_map ? "{" : "null");
     while (gs_json_walk_next(&walk)) {
-        begin_entry(&walk, out);
+        gs_json_walk_write_name(&walk, out);
         if (gs_slice_is(walk.name, "\"state\"")) {
             outline->sizes.length = 0;
             gs_json_object(&outline->sizes, NULL);
@@ -100,13 +79,13 @@ static void write_document(struct outline *outline, struct gs_slice document) {
             struct gs_json_walk item = gs_json_walk_into(walk.open);
             gs_buffer_byte(out, '[');
             while (gs_json_walk_next(&item)) {
-                begin_entry(&item, out);
+                gs_json_walk_write_name(&item, out);
                 write_document(outline, item.open);
             }
             gs_json_walk_leave(&walk, &item);
             gs_buffer_byte(out, ']');
         } else {
-            copy_value(&walk, out);
+            gs_json_raw(out, NULL, gs_json_walk_value(&walk));
         }
     }
     gs_buffer_text(out, walk.is_map ? "}" : "");
