@@ -180,9 +180,7 @@ int gs_queues_put(struct gs_queue_call *call, struct gs_slice document, bool *re
         *ret_created = queue->ours && !was_ours;
         error = error == 0 ? show(queue, call->out) : error;
     }
-    if (queue != NULL) {
-        gs_queues_leave(call->queues, queue);
-    }
+    gs_queues_leave(call->queues, queue);
     return error;
 }
 
@@ -190,9 +188,7 @@ int gs_queues_show(struct gs_queue_call *call) {
     struct gs_queue *queue = NULL;
     int error = gs_queue_call_enter(call, &queue);
     error = error == 0 ? show(queue, call->out) : error;
-    if (queue != NULL) {
-        gs_queues_leave(call->queues, queue);
-    }
+    gs_queues_leave(call->queues, queue);
     return error;
 }
 
@@ -232,9 +228,7 @@ int gs_queues_resume(struct gs_queue_call *call, bool accepts_gap) {
     if (error == 0) {
         error = queue->reach.gap > 0 ? end_gap(call, queue, accepts_gap) : show(queue, call->out);
     }
-    if (queue != NULL) {
-        gs_queues_leave(call->queues, queue);
-    }
+    gs_queues_leave(call->queues, queue);
     return error;
 }
 
@@ -247,9 +241,7 @@ int gs_queues_remove(struct gs_queue_call *call, bool forget) {
     }
     const enum gs_queue_part part = forget ? GS_QUEUE_FORGOTTEN : GS_QUEUE_NOTHING;
     error = error == 0 ? gs_queue_store(queue, part, call->who->subject, call->problem) : error;
-    if (queue != NULL) {
-        gs_queues_leave(call->queues, queue);
-    }
+    gs_queues_leave(call->queues, queue);
     return error;
 }
 
@@ -311,9 +303,7 @@ int gs_queues_show_parked(struct gs_queue_call *call) {
     }
     gs_json_end_array(call->out);
     gs_json_end_object(call->out);
-    if (queue != NULL) {
-        gs_queues_leave(call->queues, queue);
-    }
+    gs_queues_leave(call->queues, queue);
     return error;
 }
 

@@ -24,30 +24,9 @@ static bool read_member(struct gs_slice region, struct gs_slice value, struct gs
     return exists;
 }
 
-struct gs_queue_members gs_queue_members_of(struct gs_slice state) {
-    struct gs_queue_members members;
-    gs_reader_init(&members.reader, state.bytes, state.length);
-    members.reader.nodes_left = UINT32_MAX;
-    members.left = gs_read_map(&members.reader, UINT32_MAX);
-    return members;
-}
-
-/* Returns false after the last entry of the map. */
-static bool read_entry(struct gs_queue_members *members, struct gs_slice *ret_region, struct gs_slice *ret_value) {
-    if (members->left == 0) {
-        return false;
-    }
-    members->left--;
-    *ret_region = gs_read_str(&members->reader, SIZE_MAX);
-    *ret_value = gs_skip_value(&members->reader);
-    return members->reader.error == 0;
-}
-
-bool gs_queue_members_next(struct gs_queue_members *members, struct gs_queue_member *ret_member) {
-    struct gs_slice region;
-    struct gs_slice value;
-    while (read_entry(members, &region, &value)) {
-        if (read_member(region, value, ret_member)) {
+bool gs_queue_members_next(struct gs_items *members, struct gs_queue_member *ret_member) {
+    while (gs_items_next(members)) {
+        if (read_member(members->name, members->value, ret_member)) {
             return true;
         }
     }
@@ -55,13 +34,5 @@ bool gs_queue_members_next(struct gs_queue_members *members, struct gs_queue_mem
 }
 
 bool gs_queue_member_find(struct gs_slice state, struct gs_slice region, struct gs_queue_member *ret_member) {
-    struct gs_queue_members members = gs_queue_members_of(state);
-    struct gs_slice name;
-    struct gs_slice value;
-    while (read_entry(&members, &name, &value)) {
-        if (gs_slice_compare(name, region) == 0) {
-            return read_member(name, value, ret_member);
-        }
-    }
-    return false;
+    return read_member(region, gs_items_find(state, region), ret_member);
 }

@@ -8,6 +8,8 @@
 #ifndef GS_NODE_SUBSCRIPTIONS_MEMBER_H
 #define GS_NODE_SUBSCRIPTIONS_MEMBER_H
 
+#include "node/base/items.h"
+
 #include <globalstate/codec.h>
 
 #define GS_QUEUE_MEMBER_FORGET "forget"
@@ -24,12 +26,7 @@ struct gs_queue_member {
  * region does not have the subscription. */
 bool gs_queue_member_find(struct gs_slice state, struct gs_slice region, struct gs_queue_member *ret_member);
 
-/* Iterates over the regions that have the subscription. */
-struct gs_queue_members {
-    struct gs_reader reader;
-    uint32_t left;
-};
-struct gs_queue_members gs_queue_members_of(struct gs_slice state);
-bool gs_queue_members_next(struct gs_queue_members *members, struct gs_queue_member *ret_member);
+/* Advances `members`, which iterates over that state, to the next region that has the subscription. */
+bool gs_queue_members_next(struct gs_items *members, struct gs_queue_member *ret_member);
 
 #endif

@@ -11,20 +11,6 @@ enum {
     REFUSAL_MS = 60000
 };
 
-static void write_gauge(struct gs_queues *queues, const char *name, const char *help,
-                        uint64_t (*value)(const struct gs_queue_shown *shown), struct gs_buffer *out) {
-    gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name, help, name);
-    for (const struct gs_queue *queue = queues->list; queue != NULL; queue = queue->next) {
-        if (queue->shown.ours) {
-            gs_buffer_printf(out, "%s{subscription=\"%s\"} %" PRIu64 "\n", name, queue->name, value(&queue->shown));
-        }
-    }
-}
-
-static uint64_t events_of(const struct gs_queue_shown *shown) {
-    return shown->lag.events;
-}
-
 static uint64_t seconds_of(const struct gs_queue_shown *shown) {
     uint64_t now_ms = gs_wall_ms();
     return shown->lag.since_ms == 0 || shown->lag.since_ms > now_ms ? 0 : (now_ms - shown->lag.since_ms) / 1000;
@@ -41,43 +27,35 @@ static uint64_t retention_percent_of(const struct gs_queue_shown *shown) {
     return (now_ms - oldest_ms_of(shown, now_ms)) * 100 / shown->retention_ms;
 }
 
-static uint64_t leased_of(const struct gs_queue_shown *shown) {
-    return shown->leased;
-}
-
-static uint64_t parked_of(const struct gs_queue_shown *shown) {
-    return shown->parked;
-}
-
-static uint64_t gone_of(const struct gs_queue_shown *shown) {
-    return shown->gone;
-}
-
-static uint64_t gap_of(const struct gs_queue_shown *shown) {
-    return shown->gap;
-}
-
 void gs_queues_write_metrics(struct gs_queues *queues, struct gs_buffer *out) {
+    static const struct {
+        const char *name, *help;
+    } gauges[] = {
+        {"gs_subscription_lag_events", "Events that no worker has acknowledged yet."},
+        {"gs_subscription_lag_seconds", "Age of the oldest event that no worker has acknowledged yet."},
+        {"gs_subscription_leased", "Events currently leased to workers."},
+        {"gs_subscription_parked", "Events parked (dead-lettered) after too many failures."},
+        {"gs_subscription_gone", "Upper bound of the events that accepted gaps have skipped."},
+        {"gs_subscription_gap", "Upper bound of the missing events that stop the subscription."},
+        {"gs_subscription_retention_used_percent",
+         "Age of the oldest unacknowledged or parked event, as a percentage of its retention period."},
+    };
     pthread_mutex_lock(&queues->lock);
     bool any = false;
     for (const struct gs_queue *queue = queues->list; queue != NULL && !any; queue = queue->next) {
         any = queue->shown.ours;
     }
-    if (any) {
-        write_gauge(queues, "gs_subscription_lag_events", "Events that no worker has acknowledged yet.", events_of,
-                    out);
-        write_gauge(queues, "gs_subscription_lag_seconds",
-                    "Age of the oldest event that no worker has acknowledged yet.", seconds_of, out);
-        write_gauge(queues, "gs_subscription_leased", "Events currently leased to workers.", leased_of, out);
-        write_gauge(queues, "gs_subscription_parked", "Events parked (dead-lettered) after too many failures.",
-                    parked_of, out);
-        write_gauge(queues, "gs_subscription_gone", "Upper bound of the events that accepted gaps have skipped.",
-                    gone_of, out);
-        write_gauge(queues, "gs_subscription_gap", "Upper bound of the missing events that stop the subscription.",
-                    gap_of, out);
-        write_gauge(queues, "gs_subscription_retention_used_percent",
-                    "Age of the oldest unacknowledged or parked event, as a percentage of its retention period.",
-                    retention_percent_of, out);
+    for (size_t i = 0; any && i < sizeof gauges / sizeof gauges[0]; i++) {
+        gs_buffer_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", gauges[i].name, gauges[i].help, gauges[i].name);
+        for (const struct gs_queue *queue = queues->list; queue != NULL; queue = queue->next) {
+            const struct gs_queue_shown *shown = &queue->shown;
+            if (shown->ours) {
+                const uint64_t values[] = {
+                    shown->lag.events, seconds_of(shown),          shown->leased, shown->parked, shown->gone,
+                    shown->gap,        retention_percent_of(shown)};
+                gs_buffer_printf(out, "%s{subscription=\"%s\"} %" PRIu64 "\n", gauges[i].name, queue->name, values[i]);
+            }
+        }
     }
     pthread_mutex_unlock(&queues->lock);
 }

@@ -4,6 +4,7 @@
 
 #include "node/base/assertion.h"
 #include "node/base/clock.h"
+#include "node/service/request/text.h"
 #include "node/service/subscriptions/foreign.h"
 #include "node/service/subscriptions/member.h"
 #include "node/service/subscriptions/regions.h"
@@ -15,17 +16,13 @@
 
 enum { DEPTH_MAX = GS_VALUE_DEPTH_MAX + 8, WRITE_OPS = 4 };
 
-static struct gs_slice slice_of(const char *text) {
-    return gs_slice_make(text, strlen(text));
-}
-
 /* Finds this region's member, or else the most recently written one. */
 static bool find_stored(struct gs_queue *queue, struct gs_slice state, struct gs_queue_member *ret_stored) {
-    queue->ours = gs_queue_member_find(state, slice_of(queue->region), ret_stored);
+    queue->ours = gs_queue_member_find(state, gs_text_slice(queue->region), ret_stored);
     if (queue->ours || gs_map_get(gs_map_get(state, queue->region), GS_QUEUE_MEMBER_FORGET).length > 0) {
         return queue->ours;
     }
-    struct gs_queue_members members = gs_queue_members_of(state);
+    struct gs_items members = gs_items_of(state);
     struct gs_queue_member member;
     bool found = false;
     while (gs_queue_members_next(&members, &member)) {
@@ -57,8 +54,7 @@ static int place_items(struct gs_queue *queue, struct gs_work *read) {
 
 static int read_settings(struct gs_queue *queue, const struct gs_queue_member *stored) {
     struct gs_problem problem = {0};
-    const void *copy = gs_arena_copy(&queue->arena, stored->settings.bytes, stored->settings.length);
-    int error = gs_queue_settings_read(gs_slice_make(copy, stored->settings.length), true, &queue->arena,
+    int error = gs_queue_settings_read(gs_text_copy(&queue->arena, stored->settings), true, &queue->arena,
                                        &queue->settings, &problem);
     return error != 0 ? error : gs_paused_read(stored->paused, &queue->paused);
 }
@@ -66,7 +62,7 @@ static int read_settings(struct gs_queue *queue, const struct gs_queue_member *s
 /* Another region's subscription with `regions` may have delivered other writing regions than it does here. Each origin
  * therefore continues from its own source. */
 static int take_over_regions(struct gs_queue *queue, struct gs_slice state) {
-    int error = gs_reach_move(&queue->reach, slice_of("now"), &queue->log, queue->past.reader);
+    int error = gs_reach_move(&queue->reach, gs_text_slice("now"), &queue->log, queue->past.reader);
     for (uint32_t i = 0; i < queue->paused.count; i++) {
         queue->paused.origins[i].stopped_ms = 0;
     }
@@ -103,7 +99,7 @@ int gs_queue_read_state(const struct gs_queue *queue, struct gs_buffer *document
     int error = 0;
     *ret_state = (struct gs_slice){0};
     struct gs_view *view =
-        gs_gateway_view(queue->gateway, slice_of(GS_SUBSCRIPTION_TYPE), slice_of(queue->name), &error);
+        gs_gateway_view(queue->gateway, gs_text_slice(GS_SUBSCRIPTION_TYPE), gs_text_slice(queue->name), &error);
     if (view == NULL) {
         return error;
     }
@@ -169,39 +165,36 @@ void gs_queue_unload(struct gs_queue *queue) {
     queue->quiet.was = false;
 }
 
+/* Moves `value` into the op, and leaves the buffer empty. */
 static void add_op(struct gs_queue *queue, struct gs_command *command, struct gs_op *op, const char *member,
-                   const struct gs_buffer *value) {
+                   struct gs_buffer *value) {
     struct gs_slice *path = gs_arena_alloc(&command->arena, 2 * sizeof *path);
-    const void *copy = gs_arena_copy(&command->arena, value->bytes, value->length);
-    path[0] = slice_of(queue->region);
-    path[1] = slice_of(member);
+    path[0] = gs_text_slice(queue->region);
+    path[1] = gs_text_slice(member);
     *op = (struct gs_op){
-        .kind = GS_OP_SET, .path = {.depth = 2, .names = path}, .value = gs_slice_make(copy, value->length)};
+        .kind = GS_OP_SET, .path = {.depth = 2, .names = path}, .value = gs_text_move(&command->arena, value)};
 }
 
 /* The members that have changed. */
 static void make_ops(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
                      uint32_t *count) {
     struct gs_buffer cursor = {0};
-    struct gs_buffer values[WRITE_OPS] = {{0}};
+    struct gs_buffer value = {0};
     gs_reach_write(&queue->reach, &queue->log, &cursor);
     const struct gs_place_statement statement = {
         .cursor = gs_slice_make(cursor.bytes, cursor.length), .gone = queue->reach.gone, .written_ms = gs_wall_ms()};
-    gs_statement_write_place(&statement, &queue->work, &values[0]);
-    add_op(queue, command, &ops[(*count)++], "place", &values[0]);
+    gs_statement_write_place(&statement, &queue->work, &value);
+    add_op(queue, command, &ops[(*count)++], "place", &value);
     if (part == GS_QUEUE_ALL || queue->work.parked_changed) {
-        gs_statement_write_parked(&queue->work, &values[1]);
-        add_op(queue, command, &ops[(*count)++], "parked", &values[1]);
+        gs_statement_write_parked(&queue->work, &value);
+        add_op(queue, command, &ops[(*count)++], "parked", &value);
     }
     if (part == GS_QUEUE_ALL) {
-        gs_write_array(&values[2], 1); /* an object would become fields; an element of an array stays one value */
-        gs_queue_settings_write(&queue->settings, &values[2]);
-        add_op(queue, command, &ops[(*count)++], "settings", &values[2]);
-        gs_paused_write(&queue->paused, &values[3]);
-        add_op(queue, command, &ops[(*count)++], "paused", &values[3]);
-    }
-    for (uint32_t i = 0; i < WRITE_OPS; i++) {
-        gs_buffer_close(&values[i]);
+        gs_write_array(&value, 1); /* an object would become fields; an element of an array stays one value */
+        gs_queue_settings_write(&queue->settings, &value);
+        add_op(queue, command, &ops[(*count)++], "settings", &value);
+        gs_paused_write(&queue->paused, &value);
+        add_op(queue, command, &ops[(*count)++], "paused", &value);
     }
     gs_buffer_close(&cursor);
 }
@@ -209,7 +202,7 @@ static void make_ops(struct gs_queue *queue, enum gs_queue_part part, struct gs_
 static void make_removal(struct gs_queue *queue, enum gs_queue_part part, struct gs_command *command, struct gs_op *ops,
                          uint32_t *count) {
     struct gs_slice *path = gs_arena_alloc(&command->arena, sizeof *path);
-    *path = slice_of(queue->region);
+    *path = gs_text_slice(queue->region);
     ops[(*count)++] = (struct gs_op){.kind = GS_OP_UNSET, .path = {.depth = 1, .names = path}};
     if (part != GS_QUEUE_FORGOTTEN) {
         return;
@@ -217,7 +210,6 @@ static void make_removal(struct gs_queue *queue, enum gs_queue_part part, struct
     struct gs_buffer value = {0};
     gs_write_bool(&value, true);
     add_op(queue, command, &ops[(*count)++], GS_QUEUE_MEMBER_FORGET, &value);
-    gs_buffer_close(&value);
 }
 
 static bool is_removal(enum gs_queue_part part) {
@@ -233,13 +225,13 @@ static void make_write(struct gs_queue *queue, enum gs_queue_part part, struct g
     const bool is_progress = part == GS_QUEUE_PLACE;
     part = is_progress && !queue->ours ? GS_QUEUE_ALL : part;
     (is_removal(part) ? make_removal : make_ops)(queue, part, command, ops, &count);
-    *change = (struct gs_write_change){.aggregate_type = slice_of(GS_SUBSCRIPTION_TYPE),
-                                       .aggregate_id = slice_of(queue->name),
+    *change = (struct gs_write_change){.aggregate_type = gs_text_slice(GS_SUBSCRIPTION_TYPE),
+                                       .aggregate_id = gs_text_slice(queue->name),
                                        .kind = GS_WRITE_OPS,
                                        .ops = ops,
                                        .op_count = count,
                                        .prefix = ""};
-    *write = (struct gs_write){.event_type = slice_of(GS_SUBSCRIPTION_TYPE),
+    *write = (struct gs_write){.event_type = gs_text_slice(GS_SUBSCRIPTION_TYPE),
                                .actor = actor,
                                .internal = true,
                                .keeps_definition = is_progress,

@@ -145,7 +145,7 @@ int gs_queue_regions_change(struct gs_queue *queue, const struct gs_queue_settin
                             struct gs_queue_sources wanted) {
     struct source *sources = calloc(queue->past.origin_count + 1, sizeof *sources);
     struct gs_cursor *cursor = malloc(sizeof *cursor);
-    struct gs_queue_members members = gs_queue_members_of(state);
+    struct gs_items members = gs_items_of(state);
     struct gs_queue_member member;
     compare_settings(queue, before, sources);
     int error = 0;

@@ -96,8 +96,7 @@ static bool has_patterns(struct gs_slice stored) {
 
 static void write_others(const char *region, struct gs_slice name, struct gs_slice state, struct gs_buffer *out) {
     struct gs_queue_member member;
-    for (struct gs_queue_members all = gs_queue_members_of(state);
-         out != NULL && gs_queue_members_next(&all, &member);) {
+    for (struct gs_items all = gs_items_of(state); out != NULL && gs_queue_members_next(&all, &member);) {
         if (!gs_slice_is(member.region, region)) {
             gs_json_object(out, NULL);
             gs_json_slice(out, "name", name);
@@ -220,9 +219,7 @@ static int examine(struct gs_queues *queues, struct gs_slice name, struct gs_buf
         }
         more = error == 0 && queue->lag.more && !atomic_load(&queues->ended);
         error = is_deleted ? 0 : error;
-        if (queue != NULL) {
-            gs_queues_leave(queues, queue);
-        }
+        gs_queues_leave(queues, queue);
     }
     return error;
 }

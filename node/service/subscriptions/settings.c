@@ -63,14 +63,11 @@ static int read_number(struct gs_slice value, const char *field, int64_t min, in
 
 static int read_members(struct gs_slice value, bool stored, struct gs_slice ret_values[MEMBERS],
                         struct gs_problem *problem) {
-    struct gs_reader reader;
     if (gs_value_kind(value) != GS_KIND_MAP) {
         return gs_problem_set(problem, GS_EINVAL, NULL, "must be an object");
     }
-    gs_reader_init(&reader, value.bytes, value.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        struct gs_slice member = gs_skip_value(&reader);
+    for (struct gs_items member = gs_items_of(value); gs_items_next(&member);) {
+        const struct gs_slice name = member.name;
         uint32_t at = 0;
         while (at < MEMBERS && !gs_slice_is(name, names[at])) {
             at++;
@@ -84,7 +81,7 @@ static int read_members(struct gs_slice value, bool stored, struct gs_slice ret_
                 problem, GS_EINVAL, gs_utf8_valid(field, length + 1) ? field : NULL,
                 "a subscription may have types, eventTypes, regions, from, retries, ackSeconds and storedIn");
         }
-        ret_values[at] = member;
+        ret_values[at] = member.value;
     }
     return 0;
 }
@@ -255,10 +252,7 @@ static bool is_among(struct gs_slice text, const struct gs_slice *texts, uint32_
 static bool are_among(const struct gs_slice *texts, uint32_t count, const struct gs_slice *all, uint32_t all_count) {
     bool are = true;
     for (uint32_t i = 0; i < count && are; i++) {
-        are = false;
-        for (uint32_t j = 0; j < all_count && !are; j++) {
-            are = gs_slice_compare(texts[i], all[j]) == 0;
-        }
+        are = is_among(texts[i], all, all_count);
     }
     return are;
 }

@@ -198,10 +198,8 @@ static int take_now(struct gs_queue_call *call, struct gs_queue_take *take, stru
     if (error == 0 && (error = gs_losses_refuse(queue, call->problem)) != 0) {
         queue->refused_ms = choice.now_ms;
     }
-    if (queue != NULL) {
-        take->is_imminent = queue->quiet.is_held && gs_wall_ms() - queue->quiet.held_since_ms < IMMINENT_MS;
-        gs_queues_leave(call->queues, queue);
-    }
+    take->is_imminent = queue->quiet.is_held && gs_wall_ms() - queue->quiet.held_since_ms < IMMINENT_MS;
+    gs_queues_leave(call->queues, queue);
     gs_choice_close(&choice);
     free(choice.chosen);
     return error;
