@@ -2,23 +2,20 @@
 
 #include <sodium.h>
 
-static void open_signatures(struct gs_keyring *keyring) {
-    uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE];
-    randombytes_buf(secret, sizeof secret);
-    keyring->signatures = gs_signature_cache_new(secret);
-    keyring->auth.policy.provider.cache = keyring->signatures;
-}
-
 int gs_keyring_open(struct gs_keyring *keyring, const struct gs_auth_config *config, struct gs_problem *problem) {
     int error = gs_auth_init(&keyring->auth, config, problem);
-    if (error == 0 && keyring->auth.policy.provider.issuer != NULL) {
-        open_signatures(keyring);
+    if (error != 0) {
+        return error;
     }
-    if (error == 0) {
-        pthread_rwlock_init(&keyring->lock, NULL);
-        atomic_store(&keyring->generation, 1);
+    if (keyring->auth.policy.provider.issuer != NULL) {
+        uint8_t secret[GS_SIGNATURE_CACHE_SECRET_SIZE];
+        randombytes_buf(secret, sizeof secret);
+        keyring->signatures = gs_signature_cache_new(secret);
+        keyring->auth.policy.provider.cache = keyring->signatures;
     }
-    return error;
+    pthread_rwlock_init(&keyring->lock, NULL);
+    atomic_store(&keyring->generation, 1);
+    return 0;
 }
 
 void gs_keyring_close(struct gs_keyring *keyring) {

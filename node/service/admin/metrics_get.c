@@ -156,52 +156,29 @@ static void write_checks(const struct gs_node_status *node, struct gs_buffer *ou
     write_numbers(numbers, sizeof numbers / sizeof numbers[0], out);
 }
 
-/* One metric, a line for each peer. */
-static void write_peers(const struct gs_node_status *node, const char *name, const char *help,
-                        double (*value)(const struct gs_peer_lag *peer), bool linked_only, struct gs_buffer *out) {
-    gs_metric_write_head(out, name, "gauge", help);
-    for (uint32_t i = 0; i < node->peer_count; i++) {
-        if (node->peers[i].linked || !linked_only) {
-            gs_buffer_printf(out, "%s{peer=\"%s\"} %.15g\n", name, node->peers[i].region, value(&node->peers[i]));
+/* Each metric has a line for each peer. */
+static void write_lags(const struct gs_node_status *node, struct gs_buffer *out) {
+    static const struct {
+        const char *name, *help;
+        bool linked_only;
+    } gauges[] = {
+        {"gs_peer_up", "1 when the peer region is reachable.", false},
+        {"gs_peer_round_trip_seconds", "Round-trip time of the link to the peer region.", true},
+        {"gs_peer_lag_events", "Replication lag: events stored in this region that the peer region does not have.",
+         false},
+        {"gs_peer_lag_bytes", "Replication lag: bytes of this region's log that the peer region does not have.", false},
+        {"gs_peer_lag_seconds", "Replication lag: age of the oldest event that the peer region does not have.", false},
+    };
+    for (size_t i = 0; node->peer_count > 0 && i < sizeof gauges / sizeof gauges[0]; i++) {
+        gs_metric_write_head(out, gauges[i].name, "gauge", gauges[i].help);
+        for (const struct gs_peer_lag *peer = node->peers; peer < node->peers + node->peer_count; peer++) {
+            const double values[] = {peer->life == GS_PEER_ALIVE ? 1 : 0, (double)peer->round_trip_ms / 1e3,
+                                     (double)peer->events, (double)peer->bytes, (double)peer->age_ms / 1e3};
+            if (peer->linked || !gauges[i].linked_only) {
+                gs_buffer_printf(out, "%s{peer=\"%s\"} %.15g\n", gauges[i].name, peer->region, values[i]);
+            }
         }
     }
-}
-
-static double alive_of(const struct gs_peer_lag *peer) {
-    return peer->life == GS_PEER_ALIVE ? 1 : 0;
-}
-
-static double round_trip_of(const struct gs_peer_lag *peer) {
-    return (double)peer->round_trip_ms / 1e3;
-}
-
-static double events_of(const struct gs_peer_lag *peer) {
-    return (double)peer->events;
-}
-
-static double bytes_of(const struct gs_peer_lag *peer) {
-    return (double)peer->bytes;
-}
-
-static double age_of(const struct gs_peer_lag *peer) {
-    return (double)peer->age_ms / 1e3;
-}
-
-static void write_lags(const struct gs_node_status *node, struct gs_buffer *out) {
-    if (node->peer_count == 0) {
-        return;
-    }
-    write_peers(node, "gs_peer_up", "1 when the peer region is reachable.", alive_of, false, out);
-    write_peers(node, "gs_peer_round_trip_seconds", "Round-trip time of the link to the peer region.", round_trip_of,
-                true, out);
-    write_peers(node, "gs_peer_lag_events",
-                "Replication lag: events stored in this region that the peer region does not have.", events_of, false,
-                out);
-    write_peers(node, "gs_peer_lag_bytes",
-                "Replication lag: bytes of this region's log that the peer region does not have.", bytes_of, false,
-                out);
-    write_peers(node, "gs_peer_lag_seconds",
-                "Replication lag: age of the oldest event that the peer region does not have.", age_of, false, out);
 }
 
 static void write_node(const struct gs_node_status *node, struct gs_buffer *out) {

@@ -74,7 +74,3 @@ int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault) {
     }
     return error;
 }
-
-void gs_feed_close(struct gs_feed *feed) {
-    gs_event_cursor_close(&feed->cursor);
-}

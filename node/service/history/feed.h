@@ -13,7 +13,7 @@ struct gs_feed_place {
 /* "POSITION.EVENT"; false: it is not. */
 bool gs_feed_place_parse(struct gs_slice text, struct gs_feed_place *ret_place);
 
-/* Zero-initialise, fill in, gs_feed_close. */
+/* Zero-initialise, fill in, and close `cursor` at the end. */
 struct gs_feed {
     struct gs_request *request; /* its principal sees what it may */
     const struct gs_look *look;
@@ -35,6 +35,5 @@ struct gs_feed {
 /* Appends events up to the record `last` as JSON values with commas between, and moves the place: it ends at the limit,
  * at GS_LOOK_BODY_MAX, after a bounded number of records, or after `last`. Errors as gs_event_cursor_next. */
 int gs_feed_write(struct gs_feed *feed, uint64_t last, struct gs_fault *fault);
-void gs_feed_close(struct gs_feed *feed);
 
 #endif

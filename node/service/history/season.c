@@ -58,10 +58,6 @@ static struct reading *begin_step(struct gs_request *request, struct gs_response
     return reading;
 }
 
-static int end_step(int error, struct gs_fault *fault) {
-    return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
-}
-
 static int read_log(struct gs_request *request, struct gs_response *response, struct gs_fault *fault) {
     struct gs_season_read *read = &begin_step(request, response, fault)->read;
     struct gs_look look = {0};
@@ -74,7 +70,7 @@ static int read_log(struct gs_request *request, struct gs_response *response, st
         error = gs_look_gone(&look, read->type, read->id, fault);
     }
     gs_look_close(&look);
-    return end_step(error, fault);
+    return error;
 }
 
 static int read_query(struct gs_request *request, struct reading *reading, struct gs_fault *fault) {
@@ -104,12 +100,12 @@ int gs_season_answer(struct gs_request *request, struct gs_response *response, s
     struct reading *reading = gs_step_state(request, sizeof *reading, NULL);
     int error = read_query(request, reading, fault);
     if (error != 0) {
-        return end_step(error, fault);
+        return error;
     }
     const struct gs_season_read *read = &begin_step(request, response, fault)->read;
     error = gs_seasons_read_final(request->service->seasons, gs_gateway_erased(request->service->gateway), read);
     if (error != GS_EBUSY) {
-        return end_step(error, fault);
+        return error;
     }
     gs_catch_volatile(request, read->type, read->id);
     return gs_await_look(request, read_log);

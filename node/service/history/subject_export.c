@@ -65,7 +65,7 @@ static int write_events(struct gs_request *request, struct gs_slice subject, uin
     error = error != 0 ? error : write_candidates(&feed, &search, fault);
     place->events = feed.place;
     place->in_audit = feed.place.position > search.last;
-    gs_feed_close(&feed);
+    gs_event_cursor_close(&feed.cursor);
     gs_look_close(&look);
     return error == 0 || fault->problem.code != 0 ? error : gs_fault_set(fault, error);
 }

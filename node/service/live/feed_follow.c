@@ -62,7 +62,7 @@ int gs_feed_follow_open(struct gs_request *request, struct gs_slice since, const
 }
 
 void gs_feed_follow_close(struct gs_feed_follow *follow) {
-    gs_feed_close(&follow->feed);
+    gs_event_cursor_close(&follow->feed.cursor);
 }
 
 void gs_feed_follow_end_read(struct gs_feed_follow *follow) {

@@ -1,6 +1,7 @@
 #include "node/service/live/session.h"
 
 #include "node/base/assertion.h"
+#include "node/base/items.h"
 #include "node/service/access/account.h"
 #include "node/service/access/client.h"
 #include "node/service/access/player.h"
@@ -245,15 +246,13 @@ static void confirm_token(struct gs_session *session) {
 static void renew_token(struct gs_session *session, struct gs_slice value) {
     struct gs_buffer text = {0};
     struct gs_fault fault = {0};
-    struct gs_reader reader;
     int error = session->packed ? gs_msgpack_parse(value, 0, &text, &fault.problem)
                                 : gs_json_parse((const char *)value.bytes, value.length, 0, &text, &fault.problem);
-    gs_reader_init(&reader, text.bytes, text.length);
-    const struct gs_slice token = gs_read_str(&reader, SIZE_MAX);
-    if (error != 0 || reader.error != 0) {
+    if (error != 0 || gs_value_kind(gs_contents_of(&text)) != GS_KIND_STR) {
         error = gs_problem_set(&fault.problem, GS_EINVAL, "/token", "must be a string");
     } else {
-        error = gs_service_renew(session->sessions->service, &session->caller, token, &fault);
+        error =
+            gs_service_renew(session->sessions->service, &session->caller, gs_item_text(gs_contents_of(&text)), &fault);
     }
     gs_buffer_close(&text);
     if (error == 0) {

@@ -43,15 +43,13 @@ struct gs_hub_views *gs_hub_views_new(void) {
 }
 
 void gs_hub_views_clear(struct gs_hub_views *views) {
-    for (int i = 0; views != NULL && i < SLOTS; i++) {
+    for (int i = 0; i < SLOTS; i++) {
         gs_view_release(views->current[i].view);
         gs_view_release(views->earlier[i].view);
         gs_view_release(views->readers[i].view);
         gs_buffer_close(&views->texts[i].text);
     }
-    if (views != NULL) {
-        *views = (struct gs_hub_views){0};
-    }
+    *views = (struct gs_hub_views){0};
 }
 
 /* After an erasure, no cached view or text is used again. The views stay allocated, because callers borrow them. */

@@ -73,13 +73,10 @@ int gs_footprint_find(struct gs_request *request, struct gs_slice body, struct g
         return error;
     }
     error = visit_route(request, &target, body, &footprint);
-    if (error == GS_EROUTE) {
+    if (error != 0) {
         return gs_problem_set(&request->fault.problem, error, NULL,
                               "a WebSocket serves only /state/{type}, /state/{type}/{id}, its entries, POST /events, "
                               "POST /actions/{name}, and take and done of a subscription; use HTTP for other routes");
-    }
-    if (error != 0) {
-        return gs_fault_set(&request->fault, error);
     }
     *ret_footprint = footprint;
     return 0;

@@ -21,7 +21,7 @@ struct gs_queues {
 };
 
 /* Locks and loads the named subscription. Returns GS_ENOTFOUND if it does not exist. Even after an error, the caller
- * must call gs_queues_leave unless `*ret_queue` is NULL. */
+ * must call gs_queues_leave. */
 int gs_queues_enter(struct gs_queues *queues, struct gs_slice name, struct gs_queue **ret_queue);
 void gs_queues_leave(struct gs_queues *queues, struct gs_queue *queue);
 
