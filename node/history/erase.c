@@ -2,22 +2,8 @@
 
 #include "gossip/sealed.h"
 #include "node/model/actor.h"
+#include "node/store/log/row.h"
 #include "node/store/note_place.h"
-
-static int decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_record *ret_record,
-                  struct gs_batch_head *ret_head, struct gs_event **ret_events) {
-    int error = gs_record_parse(bytes, ret_record);
-    if (error == 0) {
-        error = gs_batch_parse_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
-    }
-    if (error == 0) {
-        error = gs_batch_decode(ret_head, arena, ret_events);
-    }
-    if (error == 0) {
-        error = gs_record_attach(ret_record, *ret_events, ret_head->count);
-    }
-    return error == 0 ? error : GS_ECORRUPT;
-}
 
 int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erased,
                                   const struct gs_erase_visitor *visitor, struct gs_buffer *ret_record) {
@@ -26,7 +12,8 @@ int gs_erase_subjects_from_record(struct gs_slice bytes, struct gs_erased *erase
     struct gs_batch_head head;
     struct gs_event *events = NULL;
     bool has_data = false;
-    int error = decode(bytes, &arena, &record, &head, &events);
+    int error = gs_log_decode(bytes, &arena, &record, &head, &events);
+    error = error == 0 && gs_record_attach(&record, events, head.count) == 0 ? 0 : GS_ECORRUPT;
     bool *owned = error == 0 ? gs_arena_alloc(&arena, (head.count + 1) * sizeof *owned) : NULL;
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         owned[i] = gs_erased_hides_actor(erased, events[i].actor, events[i].clock) ||

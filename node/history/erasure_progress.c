@@ -2,6 +2,7 @@
 
 #include "node/history/locate.h"
 #include "node/history/removal.h"
+#include "node/store/log/row.h"
 
 enum { PAGE = 64 };
 
@@ -25,9 +26,8 @@ static int load(struct gs_history_reader *reader, uint64_t position, struct stor
     if (error != 0) {
         return error == GS_ENOTFOUND ? 0 : error;
     }
-    error = gs_record_parse(gs_slice_make(stored->bytes.bytes, stored->bytes.length), &record);
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &stored->arena, &stored->events);
+    error = gs_log_decode(gs_slice_make(stored->bytes.bytes, stored->bytes.length), &stored->arena, &record, &head,
+                          &stored->events);
     error = error != 0 ? error : gs_record_attach(&record, stored->events, head.count);
     stored->count = error == 0 ? head.count : 0;
     return error == 0 ? error : GS_ECORRUPT;

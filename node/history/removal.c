@@ -3,6 +3,7 @@
 #include "node/base/assertion.h"
 #include "node/history/locate.h"
 #include "node/store/log/rewrite.h"
+#include "node/store/log/row.h"
 
 #include <stdlib.h>
 
@@ -50,9 +51,7 @@ static int find_unsealed(struct step *step, bool *ret_found) {
     struct gs_batch_head head;
     struct gs_arena arena = {};
     struct gs_event *events = NULL;
-    int error = gs_record_parse(gs_slice_make(step->record.bytes, step->record.length), &record);
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    int error = gs_log_decode(gs_slice_make(step->record.bytes, step->record.length), &arena, &record, &head, &events);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         for (const struct gs_event_change *it = events[i].changes; it != events[i].changes + events[i].change_count;
              it++) {

@@ -4,6 +4,7 @@
 #include "node/base/system/job_health.h"
 #include "node/base/table.h"
 #include "node/store/finder/subject_key.h"
+#include "node/store/log/row.h"
 #include "node/store/sqlite/values.h"
 
 #include <limits.h>
@@ -322,15 +323,9 @@ static int note_record(struct gs_finder *finder, uint64_t position, struct gs_sl
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     struct gs_record record;
-    int error =
-        gs_record_parse(bytes, &record) == 0 && gs_batch_read_head(record.batch.bytes, record.batch.length, &head) == 0
-            ? 0
-            : GS_ECORRUPT;
-    if (error == 0) {
-        error = gs_batch_decode(&head, &arena, &events);
-        error = error == 0 ? gs_record_peek_detached(&record, events, head.count) : error;
-        error = error == 0 ? error : GS_ECORRUPT;
-    }
+    int error = gs_log_decode(bytes, &arena, &record, &head, &events);
+    error = error == 0 ? gs_record_peek_detached(&record, events, head.count) : error;
+    error = error == 0 ? error : GS_ECORRUPT;
     if (error == 0 && head.count > 0) {
         const int64_t block[] = {(int64_t)(position / GS_FINDER_BLOCK), (int64_t)gs_hlc_ms(head.clock_first),
                                  (int64_t)gs_hlc_ms(head.clock_last)};

@@ -1,5 +1,7 @@
 #include "node/store/index/aggregate_log.h"
 
+#include "node/store/log/row.h"
+
 enum { PAGE = 256 };
 
 static void clear(struct gs_decoded_record *record) {
@@ -40,9 +42,8 @@ static int decode(struct gs_decoded_records *records, uint64_t position, struct 
     clear(record);
     record->bytes = *bytes;
     *bytes = (struct gs_buffer){0};
-    int error = gs_record_parse(gs_slice_make(record->bytes.bytes, record->bytes.length), &parts);
-    error = error != 0 ? error : gs_batch_read_head(parts.batch.bytes, parts.batch.length, &record->head);
-    error = error != 0 ? error : gs_batch_decode(&record->head, &record->arena, &record->events);
+    int error = gs_log_decode(gs_slice_make(record->bytes.bytes, record->bytes.length), &record->arena, &parts,
+                              &record->head, &record->events);
     error = error != 0 ? error : gs_record_attach(&parts, record->events, record->head.count);
     record->position = error == 0 ? position : 0;
     return error == 0 ? error : GS_ECORRUPT;

@@ -1,5 +1,7 @@
 #include "node/store/index/projection.h"
 
+#include "node/store/log/row.h"
+
 #include <globalstate/aggregate.h>
 
 #include <stdlib.h>
@@ -102,16 +104,7 @@ int gs_projection_record(struct gs_projection *projection, uint64_t position, st
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     struct gs_buffer list = {0};
-    int error = gs_record_parse(bytes, &record);
-    if (error == 0) {
-        error = gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    }
-    if (error == 0) {
-        error = gs_batch_decode(&head, &arena, &events);
-    }
-    if (error != 0) {
-        error = GS_ECORRUPT;
-    }
+    int error = gs_log_decode(bytes, &arena, &record, &head, &events) == 0 ? 0 : GS_ECORRUPT;
     if (error == 0) {
         error = index_events(projection, position, &head, events, &list);
     }

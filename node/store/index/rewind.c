@@ -1,6 +1,7 @@
 #include "node/store/index/rewind.h"
 
 #include "node/base/assertion.h"
+#include "node/store/log/row.h"
 
 #include <sodium.h>
 
@@ -31,9 +32,8 @@ static int visit_changes(struct gs_history_reader *reader, uint64_t position, ch
     struct gs_event *events = NULL;
     int error = reader->methods->record(reader, position, &bytes);
     error = error != 0 ? error : reader->methods->versions(reader, position, &versions);
-    error = error != 0 ? error : gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record);
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    error =
+        error != 0 ? error : gs_log_decode(gs_slice_make(bytes.bytes, bytes.length), &arena, &record, &head, &events);
     error = error != 0 ? error : gs_record_attach_sealed(&record, events, head.count);
     struct gs_slice list = gs_slice_make(versions.bytes, versions.length);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {

@@ -1,6 +1,7 @@
 /* The second half of damage.h: records that others have sent, into the gaps of a log. */
 #include "gossip/sealed.h"
 #include "node/store/log/damage.h"
+#include "node/store/log/row.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -97,11 +98,8 @@ int gs_damage_take(struct gs_damage *damage, struct gs_damage_gap *gap, const st
 }
 
 static uint64_t last_seq_of(const struct gs_buffer *record) {
-    struct gs_record parsed;
-    struct gs_batch_head head;
-    bool readable = gs_record_parse(gs_slice_make(record->bytes, record->length), &parsed) == 0 &&
-                    gs_batch_parse_head(parsed.batch.bytes, parsed.batch.length, &head) == 0;
-    return readable ? gs_batch_last_seq(&head) : 0;
+    struct gs_log_row row;
+    return gs_log_row_of(0, gs_slice_make(record->bytes, record->length), &row) == 0 ? row.last_seq : 0;
 }
 
 static void give(struct gs_damaged_row *row, const gs_origin *origin, struct gs_buffer *record) {

@@ -26,10 +26,6 @@ int gs_log_row_head(const struct gs_log_row *row, struct gs_head *ret_head) {
     return 0;
 }
 
-bool gs_log_may_replace(struct gs_slice old, struct gs_slice replacement) {
-    return gs_record_is_stripped_from(old, replacement);
-}
-
 int gs_log_row_of(uint64_t position, struct gs_slice bytes, struct gs_log_row *ret_row) {
     struct gs_record record;
     struct gs_batch_head head;
@@ -43,4 +39,11 @@ int gs_log_row_of(uint64_t position, struct gs_slice bytes, struct gs_log_row *r
                                    .last_seq = gs_batch_last_seq(&head),
                                    .record = bytes};
     return 0;
+}
+
+int gs_log_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_record *ret_record,
+                  struct gs_batch_head *ret_head, struct gs_event **ret_events) {
+    int error = gs_record_parse(bytes, ret_record);
+    error = error != 0 ? error : gs_batch_read_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
+    return error != 0 ? error : gs_batch_decode(ret_head, arena, ret_events);
 }

@@ -22,10 +22,12 @@ void gs_log_row_checksum(const struct gs_log_row *row, uint8_t ret_checksum[GS_L
  * row says. */
 int gs_log_row_head(const struct gs_log_row *row, struct gs_head *ret_head);
 
-/* Whether a record may take the place of another one: the same batch, byte for byte, and no data beside it that the
- * other does not have. */
-bool gs_log_may_replace(struct gs_slice old, struct gs_slice replacement);
 /* The row that a record makes at a position; it borrows the record. GS_EFORMAT. */
 int gs_log_row_of(uint64_t position, struct gs_slice record, struct gs_log_row *ret_row);
+
+/* Decodes the signed part of a record, whose bytes the results borrow. The head has no hash, and the events have no
+ * detached data until the caller attaches it. Errors as gs_record_parse, gs_batch_read_head and gs_batch_decode. */
+int gs_log_decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_record *ret_record,
+                  struct gs_batch_head *ret_head, struct gs_event **ret_events);
 
 #endif

@@ -239,7 +239,7 @@ static int memory_rewrite(struct gs_store *store, uint64_t position, struct gs_s
     if (row->bytes == NULL) {
         return GS_ENOTFOUND;
     }
-    if (!gs_log_may_replace(gs_slice_make(row->bytes, row->length), record)) {
+    if (!gs_record_is_stripped_from(gs_slice_make(row->bytes, row->length), record)) {
         return GS_EINVAL;
     }
     uint8_t *bytes = malloc(record.length);

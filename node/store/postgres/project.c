@@ -131,14 +131,8 @@ static void close_rows(struct rows *rows) {
 
 /* Decodes only what is signed, which includes the names of the aggregates. */
 static int decode_batch(const struct gs_log_row *row, struct decoded *ret_decoded) {
-    struct gs_record *record = &ret_decoded->record;
-    int error = gs_record_parse(row->record, record);
-    if (error == 0) {
-        error = gs_batch_read_head(record->batch.bytes, record->batch.length, &ret_decoded->head);
-    }
-    if (error == 0) {
-        error = gs_batch_decode(&ret_decoded->head, &ret_decoded->arena, &ret_decoded->events);
-    }
+    const int error =
+        gs_log_decode(row->record, &ret_decoded->arena, &ret_decoded->record, &ret_decoded->head, &ret_decoded->events);
     return error == 0 ? error : GS_ECORRUPT;
 }
 

@@ -32,7 +32,7 @@ static int check_row(const PGresult *result, struct gs_slice record, struct gs_l
     if (error == 0 && gs_pg_number(result, 0, PROJECTED) < ret_row->position) {
         return GS_EBUSY;
     }
-    if (error == 0 && !gs_log_may_replace(ret_row->record, record)) {
+    if (error == 0 && !gs_record_is_stripped_from(ret_row->record, record)) {
         return GS_EINVAL;
     }
     return error;
@@ -80,9 +80,7 @@ static int add_record(struct rewriting *rewriting, const struct gs_log_row *row,
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     uint8_t checksum[GS_LOG_CHECKSUM_SIZE];
-    int error = gs_record_parse(row->record, &record);
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    int error = gs_log_decode(row->record, &arena, &record, &head, &events);
     error = error != 0 ? error : gs_record_attach(&record, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         add_rows(rewriting, row->position, i, &events[i]);

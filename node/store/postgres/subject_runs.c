@@ -36,9 +36,7 @@ static int add_record(struct run *run, struct gs_slice bytes) {
     struct gs_batch_head head = {0};
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    int error = gs_log_decode(bytes, &arena, &record, &head, &events);
     error = error != 0 ? error : gs_record_peek_detached(&record, events, head.count);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         struct gs_subject_key keys[3];

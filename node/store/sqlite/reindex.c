@@ -79,9 +79,7 @@ static int on_row(void *context, const struct gs_stored_row *row) {
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     uint32_t origin = 0;
-    int error = row->intact ? gs_record_parse(row->record, &record) : GS_ECORRUPT;
-    error = error != 0 ? error : gs_batch_read_head(record.batch.bytes, record.batch.length, &head);
-    error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
+    int error = row->intact ? gs_log_decode(row->record, &arena, &record, &head, &events) : GS_ECORRUPT;
     error = error != 0 ? error : gs_record_attach_sealed(&record, events, head.count);
     error = error != 0 ? error : gs_sqlite_number_origin(seeding->sqlite, &head.origin, &origin);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {

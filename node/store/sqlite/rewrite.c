@@ -9,7 +9,7 @@ static int load_row(struct gs_sqlite *sqlite, uint64_t position, struct gs_slice
     if (error == 0) {
         error = gs_sqlite_row_load(row, &room, ret_row);
     }
-    if (error == 0 && !gs_log_may_replace(ret_row->record, record)) {
+    if (error == 0 && !gs_record_is_stripped_from(ret_row->record, record)) {
         error = GS_EINVAL;
     }
     gs_buffer_close(&room);
