@@ -22,7 +22,7 @@ build_library() {
     flock 9
     local http=$root/node/front/http
     local -a sources=("$root/crdt" "$root/gossip" "$root/node/auth" "$root/node/sheet" "$root/node/base/player_id.c"
-        "$root"/node/base/{id_subjects,stray}.c
+        "$root"/node/base/{id_subjects,items,stray}.c
         "$http"/{head,framing,body}.c "$root/node/service/request/target.c" "$root/node/service/request/fault.c"
         "$root"/node/service/request/{members,message_pack_read,message_pack_write,query}.c
         "$root/node/service/pipeline/envelope_read.c" "$root/node/front/websocket/frames.c")
