@@ -3,6 +3,7 @@
 #include "gossip/bytes.h"
 #include "node/base/assertion.h"
 #include "node/model/manifest.h"
+#include "node/store/store.h"
 
 #include <string.h>
 
@@ -115,6 +116,34 @@ void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t coun
         gs_put_be(head + 8 * i, numbers[i], 8);
     }
     gs_hash16(personal, head, 8 * count, bytes.bytes, bytes.length, ret_hash);
+}
+
+static bool has_hash(const char *personal, const uint64_t *numbers, size_t count, struct gs_slice bytes,
+                     struct gs_slice hash) {
+    uint8_t expected[GS_LOG_CHECKSUM_SIZE];
+    gs_kept_row_hash(personal, numbers, count, bytes, expected);
+    return gs_slice_compare(hash, gs_slice_make(expected, sizeof expected)) == 0;
+}
+
+int gs_kept_visit_checkpoint(const struct gs_kept_visitor *visitor, const uint64_t numbers[2], struct gs_slice hash,
+                             struct gs_slice core, uint64_t last, struct gs_problem *problem) {
+    if (!has_hash("gs-keep-core-v1", numbers, 2, core, hash) || numbers[0] > numbers[1] || numbers[1] > last) {
+        return gs_problem_set(problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
+    }
+    return visitor->checkpoint(visitor->context, numbers[0], numbers[1], core);
+}
+
+int gs_kept_visit_entries(const struct gs_kept_visitor *visitor, const uint64_t numbers[3], struct gs_slice hash,
+                          struct gs_slice entries, struct gs_problem *problem) {
+    const bool is_intact = has_hash("gs-keep-entry-v1", numbers, 3, entries, hash);
+    if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visitor->wants_rewind_point)) {
+        return 0;
+    }
+    if (!is_intact || numbers[0] > GS_KEEP_REWIND_POINT) {
+        return gs_problem_set(problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
+                              (unsigned long long)numbers[1]);
+    }
+    return visitor->entries(visitor->context, (enum gs_keep_journal)numbers[0], numbers[2], numbers[1], entries);
 }
 
 void gs_base_row_hash(uint64_t position, struct gs_slice body, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]) {

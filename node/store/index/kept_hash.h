@@ -28,6 +28,14 @@ void gs_kept_marks_read(struct gs_slice bytes, struct gs_keep_state *state);
 void gs_kept_row_hash(const char *personal, const uint64_t *numbers, size_t count, struct gs_slice bytes,
                       uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
 
+/* These verify a row against its stored hash, and pass it to the visitor. Otherwise they return GS_ECORRUPT. The
+ * numbers of a checkpoint are its low and its position, which must not exceed the log's `last` one. Those of entries
+ * are the journal, last and first. A damaged rewind point is skipped. */
+int gs_kept_visit_checkpoint(const struct gs_kept_visitor *visitor, const uint64_t numbers[2], struct gs_slice hash,
+                             struct gs_slice core, uint64_t last, struct gs_problem *problem);
+int gs_kept_visit_entries(const struct gs_kept_visitor *visitor, const uint64_t numbers[3], struct gs_slice hash,
+                          struct gs_slice entries, struct gs_problem *problem);
+
 void gs_base_row_hash(uint64_t position, struct gs_slice body, uint8_t ret_hash[GS_LOG_CHECKSUM_SIZE]);
 /* Replaces `*ret_base` with a row of log_base. Returns 0, GS_ECORRUPT or GS_EVERSION. */
 int gs_base_row_load(uint64_t position, struct gs_slice hash, struct gs_slice body, struct gs_base *ret_base);

@@ -4,6 +4,7 @@
  * A keep commits as durably as an append. The node outlives a crash or failover of the server, and its next keep builds
  * on this one: if this one were lost, the next start would skip the events of its states.
  */
+#include "node/base/items.h"
 #include "node/model/manifest.h"
 #include "node/model/ownership.h"
 #include "node/store/compression.h"
@@ -21,13 +22,10 @@
  * bytes. */
 enum { COMPRESSED_MIN = 8192, COMPRESSED_MAX = 16 << 20 };
 
-static struct gs_slice slice_of(const struct gs_buffer *buffer) {
-    return gs_slice_make(buffer->bytes, buffer->length);
-}
-
 static struct gs_slice compress_if_large(const struct gs_buffer *value, struct gs_buffer *room) {
-    return value->length >= COMPRESSED_MIN && value->length <= COMPRESSED_MAX ? gs_value_compress(slice_of(value), room)
-                                                                              : slice_of(value);
+    return value->length >= COMPRESSED_MIN && value->length <= COMPRESSED_MAX
+               ? gs_value_compress(gs_contents_of(value), room)
+               : gs_contents_of(value);
 }
 
 static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct gs_keep_entries *entries) {
@@ -36,14 +34,14 @@ static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct 
         const uint64_t numbers[] = {journal, entries->last, entries->first};
         struct gs_pg_parameters add = {.count = 0};
         uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-        gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, slice_of(&entries->entries), hash);
+        gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, gs_contents_of(&entries->entries), hash);
         for (int i = 0; i < 3; i++) {
             gs_pg_add_number(&add, numbers[i]);
         }
         gs_pg_add_bytes(&add, hash, sizeof hash);
         struct gs_buffer room = {0};
         gs_pg_add_slice(&add, journal == GS_KEEP_REWIND_POINT ? compress_if_large(&entries->entries, &room)
-                                                              : slice_of(&entries->entries));
+                                                              : gs_contents_of(&entries->entries));
         error = gs_pg_link_send(link, "keep_entries", &add);
         gs_buffer_close(&room);
     }
@@ -59,7 +57,7 @@ static int send_entries(struct gs_pg_link *link, uint64_t journal, const struct 
 static struct gs_pg_checkpoint identify(const struct gs_keep *keep) {
     const uint64_t numbers[] = {keep->low, keep->position};
     struct gs_pg_checkpoint checkpoint = {.low = keep->low, .position = keep->position};
-    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, slice_of(&keep->core), checkpoint.hash);
+    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, gs_contents_of(&keep->core), checkpoint.hash);
     return checkpoint;
 }
 
@@ -202,41 +200,20 @@ struct visit {
     struct gs_buffer room;   /* for an expanded checkpoint or rewind point */
 };
 
-static bool hash_matches(const PGresult *row, int column, const uint8_t hash[GS_LOG_CHECKSUM_SIZE]) {
-    struct gs_slice stored = gs_pg_bytes(row, 0, column);
-    return stored.length == GS_LOG_CHECKSUM_SIZE && memcmp(stored.bytes, hash, GS_LOG_CHECKSUM_SIZE) == 0;
-}
-
 static int visit_checkpoint(void *context, const PGresult *row) {
     struct visit *visit = context;
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1)};
     struct gs_slice core = gs_pg_bytes(row, 0, 3);
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     (void)gs_value_expand(&core, COMPRESSED_MAX, &visit->room); /* a damaged frame fails the hash */
-    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, core, hash);
-    if (!hash_matches(row, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visit->last) {
-        return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
-    }
-    return visit->visitor->checkpoint(visit->visitor->context, numbers[0], numbers[1], core);
+    return gs_kept_visit_checkpoint(visit->visitor, numbers, gs_pg_bytes(row, 0, 2), core, visit->last, visit->problem);
 }
 
 static int visit_entries(void *context, const PGresult *row) {
     struct visit *visit = context;
     const uint64_t numbers[] = {gs_pg_number(row, 0, 0), gs_pg_number(row, 0, 1), gs_pg_number(row, 0, 2)};
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     struct gs_slice entries = gs_pg_bytes(row, 0, 4);
     (void)gs_value_expand(&entries, COMPRESSED_MAX, &visit->room); /* a damaged frame fails the hash */
-    gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, entries, hash);
-    const bool is_intact = hash_matches(row, 3, hash);
-    if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visit->visitor->wants_rewind_point)) {
-        return 0;
-    }
-    if (!is_intact || numbers[0] > GS_KEEP_REWIND_POINT) {
-        return gs_problem_set(visit->problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
-                              (unsigned long long)numbers[1]);
-    }
-    return visit->visitor->entries(visit->visitor->context, (enum gs_keep_journal)numbers[0], numbers[2], numbers[1],
-                                   entries);
+    return gs_kept_visit_entries(visit->visitor, numbers, gs_pg_bytes(row, 0, 3), entries, visit->problem);
 }
 
 int gs_pg_kept_state(const PGresult *rows, int row, struct gs_slice type, struct gs_slice id,

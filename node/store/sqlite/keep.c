@@ -1,16 +1,11 @@
 /* Keeping states beside the log (node/model/keep.h): one transaction a keep, not synced, as nothing in it is
  * the only copy of anything. Every row has a hash over all of it; what does not match is named, and is not used. */
+#include "node/base/items.h"
 #include "node/model/manifest.h"
 #include "node/model/ownership.h"
 #include "node/store/failpoint.h"
 #include "node/store/index/kept_hash.h"
 #include "node/store/sqlite/impl.h"
-
-#include <string.h>
-
-static struct gs_slice slice_of(const struct gs_buffer *buffer) {
-    return gs_slice_make(buffer->bytes, buffer->length);
-}
 
 static int bind_blob(sqlite3_stmt *statement, int at, struct gs_slice bytes) {
     return bytes.length > 0 ? sqlite3_bind_blob64(statement, at, bytes.bytes, bytes.length, SQLITE_STATIC)
@@ -21,7 +16,7 @@ static int write_checkpoint(struct gs_sqlite *sqlite, const struct gs_keep *keep
     sqlite3_stmt *set = sqlite->statements[GS_SQLITE_CHECKPOINT_SET];
     const uint64_t numbers[] = {keep->low, keep->position};
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, slice_of(&keep->core), hash);
+    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, gs_contents_of(&keep->core), hash);
     int bound = sqlite3_bind_int64(set, 1, (int64_t)keep->low);
     if (bound == SQLITE_OK) {
         bound = sqlite3_bind_int64(set, 2, (int64_t)keep->position);
@@ -30,7 +25,7 @@ static int write_checkpoint(struct gs_sqlite *sqlite, const struct gs_keep *keep
         bound = sqlite3_bind_blob(set, 3, hash, sizeof hash, SQLITE_STATIC);
     }
     if (bound == SQLITE_OK) {
-        bound = bind_blob(set, 4, slice_of(&keep->core));
+        bound = bind_blob(set, 4, gs_contents_of(&keep->core));
     }
     return gs_sqlite_execute(set, bound);
 }
@@ -41,7 +36,7 @@ static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_
     uint8_t hash[GS_LOG_CHECKSUM_SIZE];
     int result = SQLITE_OK;
     if (entries->first <= entries->last) {
-        gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, slice_of(&entries->entries), hash);
+        gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, gs_contents_of(&entries->entries), hash);
         for (int i = 0; i < 3 && result == SQLITE_OK; i++) {
             result = sqlite3_bind_int64(add, i + 1, (int64_t)numbers[i]);
         }
@@ -49,7 +44,7 @@ static int write_entries(struct gs_sqlite *sqlite, int journal, const struct gs_
             result = sqlite3_bind_blob(add, 4, hash, sizeof hash, SQLITE_STATIC);
         }
         if (result == SQLITE_OK) {
-            result = bind_blob(add, 5, slice_of(&entries->entries));
+            result = bind_blob(add, 5, gs_contents_of(&entries->entries));
         }
         result = gs_sqlite_execute(add, result);
     }
@@ -68,13 +63,13 @@ static int write_state(struct gs_sqlite *sqlite, struct gs_keep_state state, boo
     struct gs_buffer list = {0};
     int result = SQLITE_OK;
     sqlite->has_large_row = sqlite->has_large_row || state.state.length >= GS_SQLITE_LARGE_ROW_BYTES ||
-                            gs_pieces_is_list(slice_of(&state.state));
-    if (state.state.length >= GS_KEEP_LARGE && !gs_pieces_is_list(slice_of(&state.state))) {
+                            gs_pieces_is_list(gs_contents_of(&state.state));
+    if (state.state.length >= GS_KEEP_LARGE && !gs_pieces_is_list(gs_contents_of(&state.state))) {
         result = gs_sqlite_write_pieces(sqlite, &state, &list);
         state.state = list;
     }
     result = result == SQLITE_OK ? gs_sqlite_state_write(sqlite, &state, first) : result;
-    if (result == SQLITE_OK && gs_pieces_is_list(slice_of(&state.state))) {
+    if (result == SQLITE_OK && gs_pieces_is_list(gs_contents_of(&state.state))) {
         result = gs_sqlite_hold_pieces(sqlite, &state);
     }
     gs_buffer_close(&list);
@@ -127,12 +122,6 @@ int gs_sqlite_keep(struct gs_store *store, const struct gs_keep *keep) {
     return error != 0 ? error : gs_sqlite_write_behind(sqlite, write_all, keep);
 }
 
-static bool hash_matches(sqlite3_stmt *statement, int column, const uint8_t hash[GS_LOG_CHECKSUM_SIZE]) {
-    const void *stored = sqlite3_column_blob(statement, column);
-    return stored != NULL && sqlite3_column_bytes(statement, column) == GS_LOG_CHECKSUM_SIZE &&
-           memcmp(stored, hash, GS_LOG_CHECKSUM_SIZE) == 0;
-}
-
 struct visiting {
     sqlite3 *db;
     struct gs_log_span span;
@@ -143,32 +132,16 @@ struct visiting {
 static int visit_checkpoint(const struct visiting *visiting, sqlite3_stmt *statement) {
     const uint64_t numbers[] = {(uint64_t)sqlite3_column_int64(statement, 0),
                                 (uint64_t)sqlite3_column_int64(statement, 1)};
-    struct gs_slice bytes = gs_sqlite_bytes(statement, 3);
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_row_hash("gs-keep-core-v1", numbers, 2, bytes, hash);
-    if (!hash_matches(statement, 2, hash) || numbers[0] > numbers[1] || numbers[1] > visiting->span.last) {
-        return gs_problem_set(visiting->problem, GS_ECORRUPT, NULL, "the checkpoint is damaged");
-    }
-    return visiting->visitor->checkpoint(visiting->visitor->context, numbers[0], numbers[1], bytes);
+    return gs_kept_visit_checkpoint(visiting->visitor, numbers, gs_sqlite_bytes(statement, 2),
+                                    gs_sqlite_bytes(statement, 3), visiting->span.last, visiting->problem);
 }
 
 static int visit_entries(const struct visiting *visiting, sqlite3_stmt *statement) {
     const uint64_t numbers[] = {(uint64_t)sqlite3_column_int64(statement, 0),
                                 (uint64_t)sqlite3_column_int64(statement, 1),
                                 (uint64_t)sqlite3_column_int64(statement, 2)};
-    struct gs_slice bytes = gs_sqlite_bytes(statement, 4);
-    uint8_t hash[GS_LOG_CHECKSUM_SIZE];
-    gs_kept_row_hash("gs-keep-entry-v1", numbers, 3, bytes, hash);
-    const bool is_intact = hash_matches(statement, 3, hash);
-    if (numbers[0] == GS_KEEP_REWIND_POINT && (!is_intact || !visiting->visitor->wants_rewind_point)) {
-        return 0;
-    }
-    if (!is_intact || numbers[0] > GS_KEEP_REWIND_POINT) {
-        return gs_problem_set(visiting->problem, GS_ECORRUPT, NULL, "checkpoint entries up to %llu are damaged",
-                              (unsigned long long)numbers[1]);
-    }
-    return visiting->visitor->entries(visiting->visitor->context, (enum gs_keep_journal)numbers[0], numbers[2],
-                                      numbers[1], bytes);
+    return gs_kept_visit_entries(visiting->visitor, numbers, gs_sqlite_bytes(statement, 3),
+                                 gs_sqlite_bytes(statement, 4), visiting->problem);
 }
 
 /* The newest state of an aggregate is the last one before the next aggregate's: it is held until that is seen. */
