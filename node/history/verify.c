@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, ENTRIES_PAGE = 256 };
+enum { ENTRIES_PAGE = 256 };
 
 /* The records that are read ahead, so that the store can look up their aggregates together. */
 enum { WINDOW_RECORDS = 256, WINDOW_BYTES = 256 * 1024, WINDOW_KEYS = 256 };
@@ -220,20 +220,13 @@ static int begin_rebuilding(struct run *run, struct aggregate *aggregate, const 
     return gs_verify_state_hold(&run->memory, &aggregate->state, state);
 }
 
-static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t ret_bytes[KEY_BYTES_MAX]) {
-    memcpy(ret_bytes, type.bytes, type.length);
-    ret_bytes[type.length] = '/';
-    memcpy(ret_bytes + type.length + 1, id.bytes, id.length);
-    return gs_slice_make(ret_bytes, type.length + 1 + id.length);
-}
-
 /* `dropped`: the change is not in the index any more; `list`: what that says of the record, from the change on. */
 static int get_aggregate(struct run *run, const struct gs_event_change *change, bool dropped, struct gs_slice list,
                          struct aggregate **ret_aggregate) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     struct gs_slice type = change->aggregate_type;
     struct gs_slice id = change->aggregate_id;
-    const size_t length = make_key(type, id, bytes).length;
+    const size_t length = gs_history_name(type, id, bytes).length;
     *ret_aggregate = (struct aggregate *)gs_table_find(&run->aggregates, gs_slice_make(bytes, length));
     if (*ret_aggregate != NULL) {
         return 0;
@@ -532,12 +525,12 @@ static void announce_keys(struct run *run) {
 
 /* A change needs the store if it is its aggregate's first, or if it makes the version of a checkpointed state. */
 static void foresee(struct run *run, uint64_t position, const struct gs_event_change *change) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     const struct gs_slice type = change->aggregate_type, id = change->aggregate_id;
     if (run->verify->reader->methods->expect_keys == NULL || position <= gs_base_floor(&run->base, type)) {
         return;
     }
-    struct aggregate *aggregate = (struct aggregate *)gs_table_find(&run->aggregates, make_key(type, id, bytes));
+    struct aggregate *aggregate = (struct aggregate *)gs_table_find(&run->aggregates, gs_history_name(type, id, bytes));
     if (aggregate == NULL) {
         add_key(run, (struct gs_history_key){type, id, UINT64_MAX});
     } else if (aggregate->kept_count > 0) {
@@ -720,11 +713,12 @@ static int check_entries(struct run *run, const struct aggregate *aggregate) {
 
 /* Sets `*ret_aggregate` to NULL if the log has no event of the row's aggregate. False if the name is invalid. */
 static bool look_up(const struct run *run, const struct gs_keep_state *row, const struct aggregate **ret_aggregate) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     if (!gs_id_valid(row->type) || !gs_id_valid(row->id)) {
         return false;
     }
-    *ret_aggregate = (const struct aggregate *)gs_table_find(&run->aggregates, make_key(row->type, row->id, bytes));
+    *ret_aggregate =
+        (const struct aggregate *)gs_table_find(&run->aggregates, gs_history_name(row->type, row->id, bytes));
     return true;
 }
 

@@ -2,6 +2,7 @@
 
 #include "gossip/batch.h"
 #include "node/base/table.h"
+#include "node/store/history.h"
 #include "node/store/subject_removal.h"
 
 #include <pthread.h>
@@ -34,16 +35,14 @@ static uint64_t generation(struct gs_erased *erased) {
 
 static bool has(struct gs_erased *erased, struct gs_slice type, struct gs_slice id) {
     struct set *set = (struct set *)erased;
-    uint8_t name[2 * GS_ID_BYTES_MAX + 1];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     if (generation(erased) == 0 || type.length == 0 || type.length > GS_ID_BYTES_MAX || id.length == 0 ||
         id.length > GS_ID_BYTES_MAX) {
         return false;
     }
-    memcpy(name, type.bytes, type.length);
-    name[type.length] = '/';
-    memcpy(name + type.length + 1, id.bytes, id.length);
+    const struct gs_slice name = gs_history_name(type, id, bytes);
     pthread_mutex_lock(&set->lock);
-    bool found = gs_table_find(&set->table, gs_slice_make(name, type.length + 1 + id.length)) != NULL;
+    bool found = gs_table_find(&set->table, name) != NULL;
     pthread_mutex_unlock(&set->lock);
     return found;
 }

@@ -13,6 +13,8 @@
 #include "node/store/index/version_list.h"
 #include "node/store/log/base.h"
 
+#include <string.h>
+
 struct gs_event_row_query;
 struct gs_event_rows;
 struct gs_history_reader;
@@ -52,6 +54,17 @@ struct gs_history_key {
     struct gs_slice type, id;
     uint64_t version;
 };
+
+enum { GS_HISTORY_NAME_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
+
+/* Writes "type/id", the key of an aggregate in a hash table. Each name has at most GS_ID_BYTES_MAX bytes. */
+static inline struct gs_slice gs_history_name(struct gs_slice type, struct gs_slice id,
+                                              uint8_t ret_bytes[GS_HISTORY_NAME_BYTES_MAX]) {
+    memcpy(ret_bytes, type.bytes, type.length);
+    ret_bytes[type.length] = '/';
+    memcpy(ret_bytes + type.length + 1, id.bytes, id.length);
+    return gs_slice_make(ret_bytes, type.length + 1 + id.length);
+}
 
 /* Errors of all: GS_EIO, GS_ECORRUPT. */
 struct gs_history_methods {

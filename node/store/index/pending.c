@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, SKIP = 256 /* versions between the targets of two skip links */ };
+enum { SKIP = 256 /* versions between the targets of two skip links */ };
 
 /* A merge writes about one page for each aggregate, so a generation with few aggregates gains little by growing. */
 enum { ENOUGH_BYTES = 1024 * 1024, ENOUGH_BYTES_EACH = 1024 };
@@ -125,14 +125,11 @@ void gs_pending_release(struct gs_pending *pending) {
 }
 
 /* Returns an empty key if the names are too long for an event. */
-static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t bytes[KEY_BYTES_MAX]) {
+static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX]) {
     if (type.length == 0 || type.length > GS_ID_BYTES_MAX || id.length == 0 || id.length > GS_ID_BYTES_MAX) {
         return gs_slice_make(bytes, 0);
     }
-    memcpy(bytes, type.bytes, type.length);
-    bytes[type.length] = '/';
-    memcpy(bytes + type.length + 1, id.bytes, id.length);
-    return gs_slice_make(bytes, type.length + 1 + id.length);
+    return gs_history_name(type, id, bytes);
 }
 
 static struct aggregate *find(const struct gs_generation *generation, struct gs_slice key) {
@@ -181,7 +178,7 @@ static struct aggregate *add_aggregate(struct gs_pending *pending, struct gs_sli
 
 void gs_pending_touch(struct gs_pending *pending, struct gs_slice type, struct gs_slice id, uint64_t *ret_handle,
                       struct gs_pending_row *ret_row) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     const struct gs_slice key = make_key(type, id, bytes);
     struct aggregate *aggregate = find(pending->filling, key);
     aggregate = aggregate != NULL ? aggregate : add_aggregate(pending, key, type.length);
@@ -412,7 +409,7 @@ static const struct entry *newest_visible(const struct gs_pending_view *view, co
 
 bool gs_pending_versions(const struct gs_pending_view *view, struct gs_slice type, struct gs_slice id,
                          struct gs_history_range *ret_range) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     const struct gs_slice key = make_key(type, id, bytes);
     bool found = false;
     if (view->pending == NULL) {
@@ -434,7 +431,7 @@ bool gs_pending_versions(const struct gs_pending_view *view, struct gs_slice typ
 
 int gs_pending_read(const struct gs_pending_view *view, struct gs_slice type, struct gs_slice id,
                     const struct gs_history_range *range, struct gs_history_entry *ret_entries) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     const struct gs_slice key = make_key(type, id, bytes);
     uint64_t count = 0;
     pthread_mutex_lock(&view->pending->lock);

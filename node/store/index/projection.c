@@ -7,8 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
-
 struct aggregate {
     struct gs_table_entry entry; /* key: "type/id" */
     uint64_t number;
@@ -19,18 +17,15 @@ struct aggregate {
 };
 
 static struct aggregate *load(struct gs_projection *projection, const struct gs_event_change *change, int *ret_error) {
-    uint8_t bytes[KEY_BYTES_MAX];
-    size_t length = change->aggregate_type.length + 1 + change->aggregate_id.length;
-    memcpy(bytes, change->aggregate_type.bytes, change->aggregate_type.length);
-    bytes[change->aggregate_type.length] = '/';
-    memcpy(bytes + change->aggregate_type.length + 1, change->aggregate_id.bytes, change->aggregate_id.length);
-    struct aggregate *found = (struct aggregate *)gs_table_find(&projection->aggregates, gs_slice_make(bytes, length));
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
+    const struct gs_slice key = gs_history_name(change->aggregate_type, change->aggregate_id, bytes);
+    struct aggregate *found = (struct aggregate *)gs_table_find(&projection->aggregates, key);
     if (found != NULL) {
         return found;
     }
-    struct aggregate *aggregate = calloc(1, sizeof *aggregate + length);
-    memcpy(aggregate->key, bytes, length);
-    aggregate->entry.key = gs_slice_make(aggregate->key, length);
+    struct aggregate *aggregate = calloc(1, sizeof *aggregate + key.length);
+    memcpy(aggregate->key, key.bytes, key.length);
+    aggregate->entry.key = gs_slice_make(aggregate->key, key.length);
     int error = projection->sink.load(projection->sink.context, change->aggregate_type, change->aggregate_id,
                                       &aggregate->number, &aggregate->version, &aggregate->vector);
     if (error != 0) {

@@ -17,11 +17,9 @@ struct gs_row_slot {
 
 static void hash_name(const struct gs_row_cache *cache, struct gs_slice type, struct gs_slice id,
                       uint8_t ret_hash[crypto_shorthash_siphashx24_BYTES]) {
-    uint8_t name[2 * GS_ID_BYTES_MAX + 1];
-    memcpy(name, type.bytes, type.length);
-    name[type.length] = '/';
-    memcpy(name + type.length + 1, id.bytes, id.length);
-    (void)crypto_shorthash_siphashx24(ret_hash, name, type.length + 1 + id.length, cache->secret); /* always 0 */
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
+    const struct gs_slice name = gs_history_name(type, id, bytes);
+    (void)crypto_shorthash_siphashx24(ret_hash, name.bytes, name.length, cache->secret); /* always 0 */
 }
 
 static struct gs_row_slot *ways_of(const struct gs_row_cache *cache, const uint8_t *hash) {

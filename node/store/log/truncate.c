@@ -2,11 +2,12 @@
 
 #include "node/base/table.h"
 #include "node/model/ownership.h"
+#include "node/store/history.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-enum { NAMES_MAX = GS_FLOORS_MAX + 1, KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, ENOUGH = 1 };
+enum { NAMES_MAX = GS_FLOORS_MAX + 1, ENOUGH = 1 };
 
 struct name {
     const char *type; /* borrowed: of the retention, of the base, or "*" */
@@ -96,12 +97,9 @@ static void apply_holds(struct step *step) {
 }
 
 static void touch(struct step *step, uint64_t position, const struct gs_event_change *change) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     struct gs_slice type = change->aggregate_type;
-    size_t length = type.length + 1 + change->aggregate_id.length;
-    memcpy(bytes, type.bytes, type.length);
-    bytes[type.length] = '/';
-    memcpy(bytes + type.length + 1, change->aggregate_id.bytes, change->aggregate_id.length);
+    const size_t length = gs_history_name(type, change->aggregate_id, bytes).length;
     struct touched *touched = (struct touched *)gs_table_find(&step->touched, gs_slice_make(bytes, length));
     if (touched != NULL) {
         touched->last = position;

@@ -2,29 +2,19 @@
 #include "node/store/memory/impl.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1 };
-
-static struct gs_slice make_key(struct gs_slice type, struct gs_slice id, uint8_t ret_key[KEY_BYTES_MAX]) {
-    memcpy(ret_key, type.bytes, type.length);
-    ret_key[type.length] = '/';
-    memcpy(ret_key + type.length + 1, id.bytes, id.length);
-    return gs_slice_make(ret_key, type.length + 1 + id.length);
-}
 
 struct gs_memory_aggregate *gs_memory_find(const struct gs_memory_data *data, struct gs_slice type,
                                            struct gs_slice id) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     if (!gs_id_valid(type) || !gs_id_valid(id)) {
         return NULL;
     }
-    return (struct gs_memory_aggregate *)gs_table_find(&data->aggregates, make_key(type, id, bytes));
+    return (struct gs_memory_aggregate *)gs_table_find(&data->aggregates, gs_history_name(type, id, bytes));
 }
 
 static void add_aggregate(struct gs_memory_data *data, struct gs_slice type, struct gs_slice id, uint64_t *ret_number) {
-    struct gs_memory_aggregate *aggregate = calloc(1, sizeof *aggregate + KEY_BYTES_MAX);
-    aggregate->entry.key = make_key(type, id, aggregate->key);
+    struct gs_memory_aggregate *aggregate = calloc(1, sizeof *aggregate + GS_HISTORY_NAME_BYTES_MAX);
+    aggregate->entry.key = gs_history_name(type, id, aggregate->key);
     aggregate->number = data->aggregate_count + 1;
     gs_array_grow(NULL, &data->numbered, data->aggregate_count, &data->aggregate_capacity, 8,
                   sizeof(struct gs_memory_aggregate *));
@@ -163,4 +153,9 @@ void gs_memory_index_close(struct gs_memory_data *data) {
     gs_table_close(&data->aggregates);
     free(data->numbered);
     free(data->origins);
+    data->aggregates = (struct gs_table){0};
+    data->numbered = NULL;
+    data->origins = NULL;
+    data->aggregate_count = data->aggregate_capacity = 0;
+    data->origin_count = data->origin_capacity = 0;
 }

@@ -16,7 +16,7 @@
 #include <string.h>
 #include <time.h>
 
-enum { KEY_BYTES_MAX = 2 * GS_ID_BYTES_MAX + 1, MS_PER_SECOND = 1000, COMPLETE_BYTES_MAX = 16 * 1024 };
+enum { MS_PER_SECOND = 1000, COMPLETE_BYTES_MAX = 16 * 1024 };
 
 /* What the projection said of one change of the record under way. */
 struct change {
@@ -35,16 +35,9 @@ struct known {
     uint8_t bytes[]; /* key, vector */
 };
 
-static struct gs_slice key_of(struct gs_slice type, struct gs_slice id, uint8_t bytes[KEY_BYTES_MAX]) {
-    memcpy(bytes, type.bytes, type.length);
-    bytes[type.length] = '/';
-    memcpy(bytes + type.length + 1, id.bytes, id.length);
-    return gs_slice_make(bytes, type.length + 1 + id.length);
-}
-
 static struct known *find_known(const struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id) {
-    uint8_t bytes[KEY_BYTES_MAX];
-    return (struct known *)gs_table_find(&projector->aggregates, key_of(type, id, bytes));
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
+    return (struct known *)gs_table_find(&projector->aggregates, gs_history_name(type, id, bytes));
 }
 
 bool gs_pg_knows_aggregate(const struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id) {
@@ -66,11 +59,11 @@ void gs_pg_forget_aggregates(struct gs_pg_projector *projector) {
 /* `newest` may be NULL. Otherwise it is linked to the aggregate's previous entry in this slice. */
 static int know(struct gs_pg_projector *projector, struct gs_slice type, struct gs_slice id, uint64_t number,
                 uint64_t version, struct gs_slice vector, struct gs_unindexed *newest) {
-    uint8_t bytes[KEY_BYTES_MAX];
+    uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     if (type.length > GS_ID_BYTES_MAX || id.length > GS_ID_BYTES_MAX) {
         return GS_ECORRUPT;
     }
-    struct gs_slice key = key_of(type, id, bytes);
+    struct gs_slice key = gs_history_name(type, id, bytes);
     struct gs_table_entry *earlier = gs_table_find(&projector->aggregates, key);
     if (newest != NULL && earlier != NULL && ((struct known *)earlier)->slice_start == projector->position) {
         newest->previous = ((struct known *)earlier)->newest;
