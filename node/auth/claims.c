@@ -1,7 +1,5 @@
 #include "node/auth/claims.h"
 
-#include "node/auth/words.h"
-
 #include <globalstate/json.h>
 
 enum { DEPTH_MAX = 8 };
@@ -18,7 +16,7 @@ static bool is_used(struct gs_slice name) {
     gs_reader_init(&reader, name.bytes, name.length);
     const struct gs_slice text = gs_read_str(&reader, name.length);
     for (size_t i = 0; i < sizeof used_names / sizeof used_names[0]; i++) {
-        if (gs_word_is(text, used_names[i])) {
+        if (gs_slice_is(text, used_names[i])) {
             return true;
         }
     }

@@ -45,11 +45,10 @@ static int read_line(const struct gs_words *line, struct gs_denied *ret_denied, 
     return line->count == 2 ? read_time(line, &ret_denied->expires_s, problem) : 0;
 }
 
-/* The lines that still do something; with NULL they are only counted. */
-static int read_lines(struct gs_slice rest, int64_t now_s, struct gs_denied *entries, uint32_t *ret_count,
-                      struct gs_problem *problem) {
+/* Adds the lines that still do something to an empty list. The caller frees its entries. */
+static int read_lines(struct gs_slice rest, int64_t now_s, struct gs_deny_list *list, struct gs_problem *problem) {
     struct gs_words line = {0};
-    uint32_t count = 0;
+    uint32_t capacity = 0;
     int error = 0;
     while (error == 0 && gs_words_next(&rest, &line)) {
         struct gs_denied denied = {0};
@@ -57,14 +56,12 @@ static int read_lines(struct gs_slice rest, int64_t now_s, struct gs_denied *ent
         if (error != 0 || line.count == 0 || denied.expires_s <= now_s - GS_JWT_LEEWAY_S) {
             continue;
         }
-        if (count == GS_DENIED_MAX) {
-            error = gs_words_refuse(&line, "the list has more than 65536 unexpired tokens", problem);
-        } else if (entries != NULL) {
-            entries[count] = denied;
+        if (list->count == GS_DENIED_MAX) {
+            return gs_words_refuse(&line, "the list has more than 65536 unexpired tokens", problem);
         }
-        count++;
+        gs_array_grow(NULL, &list->entries, list->count, &capacity, 16, sizeof denied);
+        list->entries[list->count++] = denied;
     }
-    *ret_count = count;
     return error;
 }
 
@@ -81,12 +78,7 @@ void gs_deny_list_copy(const struct gs_deny_list *list, struct gs_arena *arena, 
 int gs_deny_list_parse(const char *text, size_t length, int64_t now_s, struct gs_arena *arena,
                        struct gs_deny_list *ret_list, struct gs_problem *problem) {
     struct gs_deny_list found = {0};
-    int error = read_lines(gs_slice_make(text, length), now_s, NULL, &found.count, problem);
-    if (error != 0) {
-        return error;
-    }
-    found.entries = calloc(found.count + 1, sizeof *found.entries);
-    error = read_lines(gs_slice_make(text, length), now_s, found.entries, &found.count, problem);
+    int error = read_lines(gs_slice_make(text, length), now_s, &found, problem);
     if (found.count > 1) {
         qsort(found.entries, found.count, sizeof *found.entries, compare);
     }

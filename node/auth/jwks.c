@@ -1,7 +1,6 @@
 #include "node/auth/jwks.h"
 
 #include "node/auth/verifier.h"
-#include "node/auth/words.h"
 
 #include <globalstate/json.h>
 #include <globalstate/text.h>
@@ -38,7 +37,7 @@ static bool has(struct gs_slice jwk, const char *name) {
 }
 
 static bool member_is(struct gs_slice jwk, const char *name, const char *text) {
-    return gs_word_is(gs_map_text(jwk, name), text);
+    return gs_slice_is(gs_map_text(jwk, name), text);
 }
 
 /* 0 for an unsupported type of key. */

@@ -3,7 +3,6 @@
 #include "node/auth/claims.h"
 #include "node/auth/signature_cache.h"
 #include "node/auth/verifier.h"
-#include "node/auth/words.h"
 
 #include <globalstate/json.h>
 
@@ -68,10 +67,7 @@ static int parse_part(struct gs_slice text, int (*parse)(struct gs_slice, struct
         error = parse(gs_slice_make(json, length), out);
     }
     gs_memory_free(NULL, json, size);
-    if (error == 0 && gs_value_kind(gs_slice_make(out->bytes, out->length)) != GS_KIND_MAP) {
-        error = GS_ESIGNATURE;
-    }
-    return error == 0 ? 0 : GS_ESIGNATURE;
+    return error == 0 && gs_value_kind(gs_slice_make(out->bytes, out->length)) == GS_KIND_MAP ? 0 : GS_ESIGNATURE;
 }
 
 /* Whether `name` is the whole of `list`, or one of its comma-separated items without the spaces around it. */
@@ -86,7 +82,7 @@ static bool is_listed(struct gs_slice name, const char *list) {
             return true;
         }
     }
-    return gs_word_is(name, list);
+    return gs_slice_is(name, list);
 }
 
 static bool value_is_text(struct gs_slice value, const char *text, bool is_list) {
@@ -96,10 +92,7 @@ static bool value_is_text(struct gs_slice value, const char *text, bool is_list)
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
     struct gs_slice str = gs_read_str(&reader, GS_JWT_TOKEN_MAX);
-    if (is_list) {
-        return is_listed(str, text);
-    }
-    return str.length == strlen(text) && (str.length == 0 || memcmp(str.bytes, text, str.length) == 0);
+    return is_list ? is_listed(str, text) : gs_slice_is(str, text);
 }
 
 static bool value_has_text(struct gs_slice value, const char *text, bool is_list) {
@@ -130,7 +123,7 @@ enum gs_jwt_algorithm gs_jwt_algorithm_parse(struct gs_slice name) {
                  {"EdDSA", GS_JWT_EDDSA},
                  {"Ed25519", GS_JWT_EDDSA}};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (gs_word_is(name, names[i].name)) {
+        if (gs_slice_is(name, names[i].name)) {
             return names[i].algorithm;
         }
     }
@@ -159,16 +152,8 @@ static bool key_fits(const struct gs_jwt_key *key, int algorithm, struct gs_slic
 /* The `kid` of a header: {NULL, 0} if there is none. False: it is no string of a possible length. */
 static bool header_kid(struct gs_slice header, struct gs_slice *ret_kid) {
     struct gs_slice value = gs_map_get(header, "kid");
-    *ret_kid = (struct gs_slice){0};
-    if (value.bytes == NULL) {
-        return true;
-    }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    if (gs_value_kind(value) == GS_KIND_STR) {
-        *ret_kid = gs_read_str(&reader, GS_JWT_HEADER_KID_MAX);
-    }
-    return ret_kid->length > 0 && reader.error == 0;
+    *ret_kid = gs_map_text(header, "kid");
+    return value.bytes == NULL || (ret_kid->length > 0 && ret_kid->length <= GS_JWT_HEADER_KID_MAX);
 }
 
 static bool check_signature(const struct gs_jwt_key *key, struct gs_slice message, const uint8_t *signature,

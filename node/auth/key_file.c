@@ -42,8 +42,8 @@ static int read_line(const struct gs_words *line, struct gs_arena *arena, struct
     if (line->words[0].length > GS_JWT_KID_MAX) {
         return gs_words_refuse(line, "the key id is longer than 64 bytes", problem);
     }
-    *key = (struct gs_jwt_key){.algorithm = gs_word_is(line->words[1], "HS256") ? GS_JWT_HS256 : GS_JWT_EDDSA};
-    if (key->algorithm == GS_JWT_EDDSA && !gs_word_is(line->words[1], "EdDSA")) {
+    *key = (struct gs_jwt_key){.algorithm = gs_slice_is(line->words[1], "HS256") ? GS_JWT_HS256 : GS_JWT_EDDSA};
+    if (key->algorithm == GS_JWT_EDDSA && !gs_slice_is(line->words[1], "EdDSA")) {
         return gs_words_refuse(line, "the algorithm must be HS256 or EdDSA", problem);
     }
     for (uint32_t i = 0; i < count; i++) {

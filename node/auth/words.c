@@ -33,10 +33,6 @@ bool gs_words_next(struct gs_slice *rest, struct gs_words *words) {
     return true;
 }
 
-bool gs_word_is(struct gs_slice word, const char *text) {
-    return word.length == strlen(text) && memcmp(word.bytes, text, word.length) == 0;
-}
-
 int gs_words_refuse(const struct gs_words *words, const char *what, struct gs_problem *problem) {
     return gs_problem_set(problem, GS_EINVAL, NULL, "line %u: %s", (unsigned)words->line, what);
 }

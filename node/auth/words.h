@@ -18,7 +18,6 @@ struct gs_words {
 
 /* Cuts the next line off `rest` and into words. False at the end. */
 bool gs_words_next(struct gs_slice *rest, struct gs_words *words);
-bool gs_word_is(struct gs_slice word, const char *text);
 /* GS_EINVAL with "line N: WHAT". */
 int gs_words_refuse(const struct gs_words *words, const char *what, struct gs_problem *problem);
 /* GS_EINVAL if the first word, which the message calls `what`, has a stray character. */
