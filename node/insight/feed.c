@@ -80,7 +80,7 @@ static bool reset(struct gs_insight_feed *feed) {
 
 struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard shard) {
     struct gs_insight_feed *feed = calloc(1, sizeof *feed);
-    if (feed == NULL || !reset(feed)) {
+    if (!reset(feed)) {
         free(feed);
         return NULL;
     }
@@ -93,11 +93,9 @@ struct gs_insight_feed *gs_insight_feed_new(const char *region, struct gs_shard 
 }
 
 static void free_parcel(struct parcel *parcel) {
-    if (parcel != NULL) {
-        gs_vector_close(&parcel->stored);
-        gs_fed_commit_release(parcel->commit);
-        free(parcel);
-    }
+    gs_vector_close(&parcel->stored);
+    gs_fed_commit_release(parcel->commit);
+    free(parcel);
 }
 
 void gs_insight_feed_free(struct gs_insight_feed *feed) {
@@ -123,12 +121,11 @@ void gs_insight_feed_name(struct gs_insight_feed *feed, const gs_origin *origin,
     while (at < feed->name_count && !gs_origin_equal(&feed->names[at].origin, origin)) {
         at++;
     }
-    if (at < feed->name_count ||
-        gs_array_grow(NULL, &feed->names, feed->name_count, &feed->name_capacity, 8, sizeof *feed->names) == 0) {
-        feed->names[at].origin = *origin;
-        copy_region(feed->names[at].region, name);
-        feed->name_count += at == feed->name_count ? 1 : 0;
+    if (at == feed->name_count) {
+        gs_array_grow(NULL, &feed->names, feed->name_count, &feed->name_capacity, 8, sizeof *feed->names);
+        feed->names[feed->name_count++].origin = *origin;
     }
+    copy_region(feed->names[at].region, name);
     pthread_mutex_unlock(&feed->queue_lock);
 }
 
@@ -142,10 +139,6 @@ static void put(struct gs_insight_feed *feed, struct parcel *parcel) {
 
 void gs_insight_feed_start(struct gs_insight_feed *feed, const struct gs_vector *stored, uint64_t now_ms) {
     struct parcel *parcel = calloc(1, sizeof *parcel);
-    if (parcel == NULL) {
-        free(parcel);
-        return; /* the next events of each origin show what is missing */
-    }
     gs_vector_copy(&parcel->stored, stored);
     parcel->is_start = true;
     parcel->now_ms = now_ms;
@@ -156,8 +149,8 @@ void gs_insight_feed_stored(struct gs_insight_feed *feed, struct gs_fed_commit *
     pthread_mutex_lock(&feed->queue_lock);
     bool fits = commit != NULL && feed->bytes + gs_fed_commit_bytes(commit) <= GS_FEED_BYTES_MAX;
     pthread_mutex_unlock(&feed->queue_lock);
-    struct parcel *parcel = fits && error == 0 ? malloc(sizeof *parcel) : NULL;
-    if (parcel != NULL) {
+    if (fits && error == 0) {
+        struct parcel *parcel = malloc(sizeof *parcel);
         *parcel = (struct parcel){.now_ms = now_ms, .commit = gs_fed_commit_retain(commit)};
         put(feed, parcel);
     }

@@ -54,9 +54,6 @@ static void free_type(struct gs_insight *insight, struct gs_type_series *type) {
 
 struct gs_insight *gs_insight_new(const uint8_t secret[GS_SECRET_SIZE]) {
     struct gs_insight *insight = calloc(1, sizeof *insight);
-    if (insight == NULL) {
-        return NULL;
-    }
     insight->memory = (struct gs_memory){.resize = resize, .context = insight};
     memcpy(insight->secret, secret, sizeof insight->secret);
     open_series(&insight->events, &gs_event_tally, &insight->memory);

@@ -17,7 +17,6 @@ enum gs_close_code {
     GS_CLOSE_NO_CODE = 1005, /* stands for a close frame without a payload */
     GS_CLOSE_ENCODING = 1007,
     GS_CLOSE_TOO_LARGE = 1009,
-    GS_CLOSE_INTERNAL = 1011,
     GS_CLOSE_TOKEN = 4001,
     GS_CLOSE_REPLACED = 4002
 };
