@@ -459,6 +459,15 @@ static int read_number(const char *values[SETTING_COUNT], enum setting setting, 
     return 0;
 }
 
+/* For a setting whose range fits in 32 bits. */
+static int read_count(const char *values[SETTING_COUNT], enum setting setting, uint32_t *ret_count,
+                      struct gs_problem *problem) {
+    uint64_t number = *ret_count;
+    const int error = read_number(values, setting, &number, problem);
+    *ret_count = (uint32_t)number;
+    return error;
+}
+
 /* An unknown engine is reported when the store is opened. */
 static int read_sql_states(const char *values[SETTING_COUNT], struct gs_serve_config *config,
                            struct gs_problem *problem) {
@@ -525,64 +534,39 @@ static int read_memory(const char *values[SETTING_COUNT], struct gs_serve_config
 }
 
 static int read_numbers(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
-    uint64_t threads = 0;
-    uint64_t clients = 0;
-    uint64_t failures = 0;
-    int error = read_number(values, HTTP_THREADS, &threads, problem);
-    config->http_threads = (uint32_t)threads;
+    const struct {
+        enum setting setting;
+        uint64_t *number;
+    } numbers[] = {
+        {REDIS_TIMEOUT, &config->redis_timeout_ms},
+        {REQUESTS_IN_MEMORY, &config->requests_in_memory},
+        {AUDIT_DAYS, &config->audit_days},
+        {MAX_SKEW, &config->max_skew_ms},
+        {VERIFY_INTERVAL, &config->verify_interval_ms},
+        {BOOTSTRAP_EVENTS, &config->bootstrap_events},
+        {BOOTSTRAP_RATE, &config->bootstrap_rate},
+        {SYNC_INTERVAL, &config->sync_interval_ms},
+        {ACK_INTERVAL, &config->ack_interval_ms},
+        {START_WAIT, &config->start_wait_ms},
+        {CATCH_UP_TIMEOUT, &config->catch_up_timeout_ms},
+        {CLOSE_AFTER, &config->close_after_ms},
+        {SUSPEND_AFTER, &config->suspend_after_ms},
+    };
+    int error = read_count(values, HTTP_THREADS, &config->http_threads, problem);
     if (error == 0) {
-        error = read_number(values, HTTP_CONNECTIONS, &clients, problem);
-        config->http_connections = (uint32_t)clients;
+        error = read_count(values, HTTP_CONNECTIONS, &config->http_connections, problem);
     }
     if (error == 0) {
-        error = read_number(values, STREAM_CLIENTS, &clients, problem);
-        config->stream_clients = (uint32_t)clients;
+        error = read_count(values, STREAM_CLIENTS, &config->stream_clients, problem);
     }
     if (error == 0) {
-        error = read_number(values, BREAKER_THRESHOLD, &failures, problem);
-        config->breaker_threshold = (uint32_t)failures;
+        error = read_count(values, BREAKER_THRESHOLD, &config->breaker_threshold, problem);
     }
     if (error == 0) {
         error = read_memory(values, config, problem);
     }
-    if (error == 0) {
-        error = read_number(values, REDIS_TIMEOUT, &config->redis_timeout_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, REQUESTS_IN_MEMORY, &config->requests_in_memory, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, AUDIT_DAYS, &config->audit_days, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, MAX_SKEW, &config->max_skew_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, VERIFY_INTERVAL, &config->verify_interval_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, BOOTSTRAP_EVENTS, &config->bootstrap_events, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, BOOTSTRAP_RATE, &config->bootstrap_rate, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, SYNC_INTERVAL, &config->sync_interval_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, ACK_INTERVAL, &config->ack_interval_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, START_WAIT, &config->start_wait_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, CATCH_UP_TIMEOUT, &config->catch_up_timeout_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, CLOSE_AFTER, &config->close_after_ms, problem);
-    }
-    if (error == 0) {
-        error = read_number(values, SUSPEND_AFTER, &config->suspend_after_ms, problem);
+    for (size_t i = 0; error == 0 && i < sizeof numbers / sizeof numbers[0]; i++) {
+        error = read_number(values, numbers[i].setting, numbers[i].number, problem);
     }
     if (error == 0 && config->suspend_after_ms > 0 && config->suspend_after_ms < GS_SUSPEND_AFTER_MIN_MS) {
         error = gs_problem_set(problem, GS_EINVAL, "GS_SUSPEND_AFTER",
@@ -621,27 +605,19 @@ static int read_http(const char *values[SETTING_COUNT], struct gs_serve_config *
     static const char *const schedulings[] = {"shared", "realtime", NULL};
     static const char *const layouts[] = {"plain", "compact", NULL};
     uint32_t scheduling = 0, layout = 0;
-    uint64_t address = 0;
-    uint64_t subject = 0;
-    uint64_t player = 0;
-    uint64_t queue_target = 0;
-    int error = read_number(values, RATE_ADDRESS, &address, problem);
+    int error = read_count(values, RATE_ADDRESS, &config->rate_address, problem);
     if (error == 0) {
-        error = read_number(values, RATE_SUBJECT, &subject, problem);
+        error = read_count(values, RATE_SUBJECT, &config->rate_subject, problem);
     }
     if (error == 0) {
-        error = read_number(values, RATE_PLAYER, &player, problem);
+        error = read_count(values, RATE_PLAYER, &config->rate_player, problem);
     }
     if (error == 0) {
-        error = read_budgets(values, player, &config->player_budgets, problem);
+        error = read_budgets(values, config->rate_player, &config->player_budgets, problem);
     }
     if (error == 0) {
-        error = read_number(values, QUEUE_TARGET, &queue_target, problem);
+        error = read_count(values, QUEUE_TARGET, &config->queue_target_ms, problem);
     }
-    config->queue_target_ms = (uint32_t)queue_target;
-    config->rate_address = (uint32_t)address;
-    config->rate_subject = (uint32_t)subject;
-    config->rate_player = (uint32_t)player;
     config->has_rate_player = is_given(values, RATE_PLAYER);
     config->trusted_proxies = values[TRUSTED_PROXIES];
     config->cors_origins = values[CORS_ORIGINS];
@@ -972,22 +948,10 @@ static int read_on_off(const char *values[SETTING_COUNT], enum setting setting, 
     return error;
 }
 
-static int read_id_subjects(const char *values[SETTING_COUNT], struct gs_serve_config *config,
-                            struct gs_problem *problem) {
-    static const char *const modes[] = {"off", "on", NULL};
-    uint32_t mode = 0;
-    const int error = read_choice(values, PLAYER_ID_SUBJECTS, modes, "on and off", &mode, problem);
-    config->trusts_id_subjects = mode == 1;
-    return error;
-}
-
 static int read_standby(const char *values[SETTING_COUNT], struct gs_serve_config *config, struct gs_problem *problem) {
-    static const char *const modes[] = {"off", "on", NULL};
     const char *url = values[DATABASE_URL];
     const struct gs_store_engine *engine = url != NULL ? gs_store_engine_of(url, NULL) : NULL;
-    uint32_t mode = 0;
-    int error = read_choice(values, STANDBY, modes, "on and off", &mode, problem);
-    config->standby = mode == 1;
+    int error = read_on_off(values, STANDBY, &config->standby, problem);
     if (error == 0 && config->standby && (engine == NULL || engine->open_lease == NULL)) {
         error = gs_problem_set(problem, GS_EINVAL, settings[STANDBY].name,
                                "a standby needs PostgreSQL; set DATABASE_URL to postgres://…");
@@ -1134,7 +1098,7 @@ int gs_serve_config_read(int argc, char **argv, struct gs_serve_config *ret_conf
         error = read_standby(values, &config, problem);
     }
     if (error == 0) {
-        error = read_id_subjects(values, &config, problem);
+        error = read_on_off(values, PLAYER_ID_SUBJECTS, &config.trusts_id_subjects, problem);
     }
     if (error == 0) {
         error = read_on_off(values, AWAIT_PEER, &config.awaits_peer, problem);
