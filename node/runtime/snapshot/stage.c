@@ -50,18 +50,17 @@ static bool read_record(FILE *file, struct gs_buffer *buffer) {
         return false;
     }
     size_t length = (size_t)gs_get_be(head, 4);
-    uint8_t *bytes = length <= RECORD_MAX ? malloc(length + 1) : NULL;
-    bool whole = bytes != NULL && fread(bytes, 1, length, file) == length;
-    if (whole) {
-        hash_bytes(gs_slice_make(bytes, length), hash);
-        whole = memcmp(hash, head + 4, sizeof hash) == 0;
+    if (length > RECORD_MAX) {
+        return false;
     }
     buffer->length = 0;
-    if (whole) {
-        gs_buffer_append(buffer, bytes, length);
+    uint8_t *bytes = gs_buffer_reserve(buffer, length + 1); /* so that an empty record has an address too */
+    buffer->length = length;
+    if (fread(bytes, 1, length, file) != length) {
+        return false;
     }
-    free(bytes);
-    return whole;
+    hash_bytes(gs_slice_make(bytes, length), hash);
+    return memcmp(hash, head + 4, sizeof hash) == 0;
 }
 
 int gs_stage_visit(const char *path, int (*visit)(void *context, struct gs_slice bytes), void *context) {
@@ -211,23 +210,15 @@ static int read_part(struct installation *all, uint32_t *ret_count) {
            (length == 0 || length + all->marks[all->next].length <= PART_BYTES)) {
         length += all->marks[all->next++].length;
     }
-    uint8_t *bytes = calloc(1, length + 1);
-    size_t filled = 0;
+    all->part.length = 0;
     bool whole = true;
     for (size_t i = begin; i < all->next && whole; i++) {
         const struct leaf_mark *mark = &all->marks[i];
-        whole = read_mark(all, mark, bytes + filled);
-        filled += mark->length;
+        whole = read_mark(all, mark, gs_buffer_reserve(&all->part, mark->length));
     }
-    all->part.length = 0;
-    if (whole) {
-        gs_buffer_append(&all->part, bytes, length);
-    }
-    int error = !whole ? GS_EIO : 0;
-    all->trouble = error == GS_EIO ? unreadable : NULL;
-    free(bytes);
+    all->trouble = whole ? NULL : unreadable;
     *ret_count = (uint32_t)(all->next - begin);
-    return error;
+    return whole ? 0 : GS_EIO;
 }
 
 static struct gs_buffer borrowed(struct gs_slice bytes) {
