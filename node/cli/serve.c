@@ -225,10 +225,7 @@ static void begin_stop(struct service *service) {
     gs_hand_over_close(&service->hand_over);
     gs_node_shut(service->node);
     service->http_stop.data = service;
-    if (uv_queue_work(&service->loop, &service->http_stop, stop_http, on_http_stopped) != 0) {
-        stop_http(&service->http_stop);
-        on_http_stopped(&service->http_stop, 0);
-    }
+    (void)uv_queue_work(&service->loop, &service->http_stop, stop_http, on_http_stopped);
 }
 
 static void on_handed_over(void *context) {

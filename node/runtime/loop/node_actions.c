@@ -181,10 +181,7 @@ void gs_node_act(struct gs_node *node, enum gs_recovery_action action) {
         retry_later(node);
         break;
     case GS_DO_OPEN_STORE:
-        if (gs_store_open_later(node->config.loop, node->config.database_url, unchecked_cluster(node), on_opened,
-                                node) != 0) {
-            report(node, GS_ON_ATTEMPT_FAILED);
-        }
+        gs_store_open_later(node->config.loop, node->config.database_url, unchecked_cluster(node), on_opened, node);
         break;
     case GS_DO_EVACUATE:
         evacuate(node);

@@ -29,17 +29,13 @@ static void on_done(uv_work_t *work, int status) {
     free(opening);
 }
 
-int gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
-                        void *context) {
+void gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
+                         void *context) {
     struct opening *opening = calloc(1, sizeof *opening);
     opening->url = url;
     opening->cluster_name = cluster_name;
     opening->opened = opened;
     opening->context = context;
     opening->work.data = opening;
-    if (uv_queue_work(loop, &opening->work, on_work, on_done) != 0) {
-        free(opening);
-        return GS_EIO;
-    }
-    return 0;
+    (void)uv_queue_work(loop, &opening->work, on_work, on_done); /* fails only without `on_work` */
 }

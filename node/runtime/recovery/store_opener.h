@@ -10,9 +10,8 @@
 typedef void (*gs_store_opened_fn)(void *context, struct gs_store *store, int error, const struct gs_problem *problem);
 
 /* Opens the store at `url` on another thread. Calls `opened` once, after this function has returned, and borrows the
- * strings until then. Unless `cluster_name` is NULL, a store of another cluster is rejected before it is migrated.
- * Returns 0 or GS_EIO. */
-int gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
-                        void *context);
+ * strings until then. Unless `cluster_name` is NULL, a store of another cluster is rejected before it is migrated. */
+void gs_store_open_later(uv_loop_t *loop, const char *url, const char *cluster_name, gs_store_opened_fn opened,
+                         void *context);
 
 #endif
