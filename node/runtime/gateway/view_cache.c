@@ -103,23 +103,21 @@ void gs_view_cache_put(struct gs_view_cache *cache, struct gs_view *view) {
     bool fits = cached_bytes(view) <= cache->shard_bytes_max; /* else all others would leave before it does */
     pthread_mutex_lock(&shard->lock);
     struct cached *old = (struct cached *)gs_table_find(&shard->table, view->key);
-    struct cached *fresh = old == NULL && fits ? calloc(1, sizeof *fresh) : NULL;
     if (old != NULL && fits) { /* what is read is read again, also after a change */
         replace(shard, old, view);
     } else if (old != NULL) {
         drop(shard, old, false);
-    } else if (fresh != NULL) {
+    } else if (fits) {
+        struct cached *fresh = calloc(1, sizeof *fresh);
         fresh->view = view;
         fresh->entry.key = view->key;
         gs_table_insert(&shard->table, &fresh->entry);
         gs_view_retain(view);
         shard->bytes += cached_bytes(view);
         gs_evict_add(&shard->recent, &fresh->recent, fresh->entry.hash, cached_bytes(view));
-        fresh = NULL;
     }
     evict(shard, cache->shard_bytes_max);
     pthread_mutex_unlock(&shard->lock);
-    free(fresh);
 }
 
 void gs_view_cache_forget(struct gs_view_cache *cache, struct gs_slice key) {

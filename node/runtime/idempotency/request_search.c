@@ -15,17 +15,16 @@ void gs_request_search_begin(struct gs_request_search *search, const char *folde
     gs_idempotency_name(key, search->name);
 }
 
-/* Sets `*ret_entry` to NULL if the bytes are malformed. */
-static void decode(struct gs_slice bytes, struct gs_arena *arena, struct gs_idempotency_entry **ret_entry) {
+/* Returns NULL if the bytes are malformed. */
+static struct gs_idempotency_entry *decode(struct gs_slice bytes, struct gs_arena *arena) {
     struct gs_reader reader;
     gs_reader_init(&reader, bytes.bytes, bytes.length);
-    *ret_entry = gs_idempotency_read(&reader, arena);
+    return gs_idempotency_read(&reader, arena);
 }
 
 static int add_found(void *context, struct gs_slice bytes) {
     struct gs_request_search *search = context;
-    struct gs_idempotency_entry *entry = NULL;
-    decode(bytes, search->arena, &entry);
+    struct gs_idempotency_entry *entry = decode(bytes, search->arena);
     if (entry != NULL && memcmp(entry->name, search->name, sizeof entry->name) == 0) {
         entry->older = search->found;
         search->found = entry;
@@ -119,9 +118,8 @@ static bool is_revoked(struct collection *collection, const struct gs_idempotenc
 /* A revocation is in a newer run than its entry, so it is met first. */
 static int collect(void *context, struct gs_slice bytes) {
     struct collection *collection = context;
-    struct gs_idempotency_entry *entry = NULL;
     struct gs_arena arena = {0};
-    decode(bytes, &arena, &entry);
+    const struct gs_idempotency_entry *entry = decode(bytes, &arena);
     if (entry != NULL && is_revocation(entry)) {
         gs_buffer_append(&collection->revoked, &(uint64_t){identify(entry)}, sizeof(uint64_t));
     } else if (entry != NULL && !is_revoked(collection, entry)) {

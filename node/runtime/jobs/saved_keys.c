@@ -1,5 +1,6 @@
 #include "node/runtime/jobs/saved_keys.h"
 
+#include "gossip/bytes.h"
 #include "node/store/note_place.h"
 #include "node/store/shared.h"
 
@@ -18,9 +19,7 @@ static void hash_url(const char *url, uint8_t ret_hash[HASH_SIZE]) {
 static void encode(const char *url, const struct gs_saved_keys *keys, struct gs_buffer *out) {
     uint8_t head[HEAD_SIZE];
     hash_url(url, head);
-    for (size_t i = HASH_SIZE; i < HEAD_SIZE; i++) {
-        head[i] = (uint8_t)(keys->fetched_ms >> 8 * (HEAD_SIZE - 1 - i));
-    }
+    gs_put_be(head + HASH_SIZE, keys->fetched_ms, HEAD_SIZE - HASH_SIZE);
     gs_buffer_append(out, head, sizeof head);
     gs_buffer_append(out, keys->text.bytes, keys->text.length);
 }
@@ -32,9 +31,7 @@ static void decode(struct gs_slice bytes, const char *url, struct gs_saved_keys 
         return;
     }
     gs_buffer_append(&ret_keys->text, bytes.bytes + HEAD_SIZE, bytes.length - HEAD_SIZE);
-    for (size_t i = HASH_SIZE; i < HEAD_SIZE; i++) {
-        ret_keys->fetched_ms = ret_keys->fetched_ms << 8 | bytes.bytes[i];
-    }
+    ret_keys->fetched_ms = gs_get_be(bytes.bytes + HASH_SIZE, HEAD_SIZE - HASH_SIZE);
 }
 
 void gs_saved_keys_read(const char *directory, const char *url, struct gs_saved_keys *ret_keys) {

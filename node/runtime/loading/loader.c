@@ -2,6 +2,7 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
+#include "node/core/state/cells.h"
 #include "node/history/past.h"
 #include "node/store/outage.h"
 
@@ -608,14 +609,10 @@ static void put(struct gs_loader *loader, const struct gs_core_load *load) {
     job->loader = loader;
     job->store = loader->store;
     job->load = *load;
-    memcpy(job->name, load->type.bytes, load->type.length);
-    job->name[load->type.length] = '/';
-    memcpy(job->name + load->type.length + 1, load->id.bytes, load->id.length);
+    const struct gs_slice key = gs_cell_key(load->type, load->id, (uint8_t *)job->name);
     job->load.type = gs_slice_make(job->name, load->type.length);
     job->load.id = gs_slice_make(job->name + load->type.length + 1, load->id.length);
-    job->read = (struct gs_redis_read){.key = gs_slice_make(job->name, load->type.length + 1 + load->id.length),
-                                       .is_wanted = is_wanted,
-                                       .done = on_redis};
+    job->read = (struct gs_redis_read){.key = key, .is_wanted = is_wanted, .done = on_redis};
     pthread_mutex_lock(&loader->lock);
     loader->stats.waiting++;
     pthread_mutex_unlock(&loader->lock);
@@ -662,15 +659,11 @@ int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_bu
 void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep) {
     for (uint32_t i = 0; loader->redis != NULL && i < keep->count; i++) {
         const struct gs_keep_state *state = &keep->states[i];
-        struct gs_buffer key = {0};
-        gs_buffer_append(&key, state->type.bytes, state->type.length);
-        gs_buffer_byte(&key, '/');
-        gs_buffer_append(&key, state->id.bytes, state->id.length);
+        uint8_t key[GS_CELL_KEY_MAX];
         if (state->state.length < GS_KEEP_LARGE) {
-            gs_redis_put(loader->redis, gs_slice_make(key.bytes, key.length),
+            gs_redis_put(loader->redis, gs_cell_key(state->type, state->id, key),
                          gs_slice_make(state->state.bytes, state->state.length));
         }
-        gs_buffer_close(&key);
     }
 }
 

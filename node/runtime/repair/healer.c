@@ -270,9 +270,7 @@ static void give_up(struct gs_healer *healer, uint64_t mono_ms) {
 static void complain(struct gs_healer *healer, const struct gs_damage_gap *gap, uint64_t mono_ms) {
     if (mono_ms >= healer->complain_mono_ms) {
         char name[2 * SHOWN_BYTES + 1];
-        for (int i = 0; i < SHOWN_BYTES; i++) {
-            snprintf(name + 2 * i, 3, "%02x", gap->origin.bytes[i]);
-        }
+        sodium_bin2hex(name, sizeof name, gap->origin.bytes, SHOWN_BYTES);
         healer->complain_mono_ms = mono_ms + COMPLAIN_MS;
         gs_log(GS_LOG_ERROR, "log_damaged",
                "%u records of the log are damaged, and no reachable region has the events of origin %s… after %llu; "
