@@ -295,21 +295,12 @@ static void write_args(const struct emitter *emitter, const struct gs_gen_field 
     gs_buffer_text(out, "    }\n");
 }
 
-static void write_maps(const struct emitter *emitter, const struct gs_gen_field *field) {
-    while (field != NULL && field->element != NULL) {
-        field = field->element;
-    }
-    if (field == NULL || field->kind != GS_GEN_MAP) {
-        return;
-    }
+static void write_map(const void *context, const struct gs_gen_field *field) {
+    const struct emitter *emitter = context;
     (takes_members(emitter, field) ? write_args : write_view)(emitter, field);
     if (strcmp(emitter->role, "State") == 0) {
         write_fields(emitter, field);
     }
-    for (uint32_t i = 0; i < field->member_count; i++) {
-        write_maps(emitter, &field->members[i]);
-    }
-    write_maps(emitter, field->wildcard);
 }
 
 static void write_action(struct gs_buffer *out, const struct gs_gen_field *args, const struct gs_gen_field *result) {
@@ -318,11 +309,11 @@ static void write_action(struct gs_buffer *out, const struct gs_gen_field *args,
     struct class_name result_class = {"Json"};
     if (args->kind == GS_GEN_MAP) {
         args_class = class_of(&emitter, args, "Args");
-        write_maps(&emitter, args);
+        gs_gen_visit_maps(args, write_map, &emitter);
     }
     if (result->kind == GS_GEN_MAP) {
         result_class = class_of(&emitter, result, "Result");
-        write_maps(&(struct emitter){out, emitter.root, "Result"}, result);
+        gs_gen_visit_maps(result, write_map, &(struct emitter){out, emitter.root, "Result"});
     }
     gs_buffer_printf(out,
                      "\n    public sealed partial class TypedActions\n    {\n"
@@ -345,7 +336,7 @@ static void write_aggregate_type(struct gs_buffer *out, const struct gs_gen_fiel
     const struct emitter emitter = {out, type->name.identifier, "State"};
     const struct class_name state = class_of(&emitter, type, "State");
     const struct class_name fields = class_of(&emitter, type, "Fields");
-    write_maps(&emitter, type);
+    gs_gen_visit_maps(type, write_map, &emitter);
     gs_buffer_printf(out,
                      "\n    public sealed partial class TypedStates\n    {\n"
                      "        /// <summary>The aggregates of the type %s.</summary>\n"

@@ -58,13 +58,8 @@ static void write_member(const struct emitter *emitter, const struct gs_gen_fiel
     }
 }
 
-static void write_maps(const struct emitter *emitter, const struct gs_gen_field *map) {
-    while (map != NULL && map->element != NULL) {
-        map = map->element;
-    }
-    if (map == NULL || map->kind != GS_GEN_MAP) {
-        return;
-    }
+static void write_map(const void *context, const struct gs_gen_field *map) {
+    const struct emitter *emitter = context;
     gs_buffer_text(emitter->out, "\n---@class ");
     write_class(emitter, map);
     gs_buffer_byte(emitter->out, '\n');
@@ -76,16 +71,12 @@ static void write_maps(const struct emitter *emitter, const struct gs_gen_field 
         write_type(emitter, map->wildcard);
         gs_buffer_byte(emitter->out, '\n');
     }
-    for (uint32_t i = 0; i < map->member_count; i++) {
-        write_maps(emitter, &map->members[i]);
-    }
-    write_maps(emitter, map->wildcard);
 }
 
 static void write_roots(struct gs_buffer *out, const struct gs_gen_field *roots, uint32_t count, const char *role) {
     for (uint32_t i = 0; i < count; i++) {
         const struct emitter emitter = {out, roots[i].name.identifier, role};
-        write_maps(&emitter, &roots[i]);
+        gs_gen_visit_maps(&roots[i], write_map, &emitter);
         if (roots[i].kind != GS_GEN_MAP) {
             gs_buffer_text(out, "\n---@alias ");
             write_class(&emitter, &roots[i]);

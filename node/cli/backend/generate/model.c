@@ -84,6 +84,21 @@ bool gs_gen_has_required(const struct gs_gen_field *map) {
     return false;
 }
 
+void gs_gen_visit_maps(const struct gs_gen_field *field,
+                       void (*visit)(const void *context, const struct gs_gen_field *map), const void *context) {
+    while (field != NULL && field->element != NULL) {
+        field = field->element;
+    }
+    if (field == NULL || field->kind != GS_GEN_MAP) {
+        return;
+    }
+    visit(context, field);
+    for (uint32_t i = 0; i < field->member_count; i++) {
+        gs_gen_visit_maps(&field->members[i], visit, context);
+    }
+    gs_gen_visit_maps(field->wildcard, visit, context);
+}
+
 static struct gs_gen_field *new_fields(uint32_t count, struct gs_arena *arena) {
     const size_t size = (count > 0 ? count : 1) * sizeof(struct gs_gen_field);
     struct gs_gen_field *fields = gs_arena_alloc(arena, size);
@@ -146,13 +161,11 @@ static void add_choice(struct gs_slice text, struct gs_gen_field *field, uint32_
 }
 
 static void read_choices(struct gs_slice transitions, struct gs_gen_field *field, struct gs_arena *arena) {
-    struct gs_reader reader;
     uint32_t capacity = 0;
-    gs_reader_init(&reader, transitions.bytes, transitions.length);
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        add_choice(gs_read_str(&reader, SIZE_MAX), field, &capacity, arena);
-        for (uint32_t targets = gs_read_array(&reader, UINT32_MAX); targets > 0; targets--) {
-            add_choice(gs_read_str(&reader, SIZE_MAX), field, &capacity, arena);
+    for (struct gs_items from = gs_items_of(transitions); gs_items_next(&from);) {
+        add_choice(from.name, field, &capacity, arena);
+        for (struct gs_items to = gs_items_of(from.value); gs_items_next(&to);) {
+            add_choice(gs_item_text(to.value), field, &capacity, arena);
         }
     }
 }

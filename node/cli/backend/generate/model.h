@@ -74,6 +74,9 @@ int gs_gen_model_build(struct gs_schema_folder *folder, struct gs_gen_model *ret
                        const struct gs_schema_file **ret_failed, struct gs_problem *problem);
 
 bool gs_gen_has_required(const struct gs_gen_field *map);
+/* Visits each map at or below `field`, which may be NULL, before the maps that it contains. */
+void gs_gen_visit_maps(const struct gs_gen_field *field,
+                       void (*visit)(const void *context, const struct gs_gen_field *map), const void *context);
 
 /* The name of the class that has the operations of a kind. It is the same in the support code of every language. */
 const char *gs_gen_field_class(enum gs_gen_kind kind);

@@ -158,21 +158,12 @@ static void write_fields(const struct emitter *emitter, const struct gs_gen_fiel
     gs_buffer_text(out, "}\n");
 }
 
-static void write_maps(const struct emitter *emitter, const struct gs_gen_field *field) {
-    while (field != NULL && field->element != NULL) {
-        field = field->element;
-    }
-    if (field == NULL || field->kind != GS_GEN_MAP) {
-        return;
-    }
+static void write_map(const void *context, const struct gs_gen_field *field) {
+    const struct emitter *emitter = context;
     write_interface(emitter, field);
     if (strcmp(emitter->role, "State") == 0) {
         write_fields(emitter, field);
     }
-    for (uint32_t i = 0; i < field->member_count; i++) {
-        write_maps(emitter, &field->members[i]);
-    }
-    write_maps(emitter, field->wildcard);
 }
 
 /* Returns the number of filters. */
@@ -195,7 +186,7 @@ static uint32_t write_filters(struct gs_buffer *out, const struct gs_gen_field *
 static void write_declarations(struct gs_buffer *out, const struct gs_gen_field *root, const char *role,
                                const char *undeclared) {
     if (root->kind == GS_GEN_MAP) {
-        write_maps(&(struct emitter){out, root->name.identifier, role}, root);
+        gs_gen_visit_maps(root, write_map, &(struct emitter){out, root->name.identifier, role});
     } else {
         gs_buffer_printf(out, "\nexport type %s%s = %s;\n", root->name.identifier, role, undeclared);
     }
@@ -241,7 +232,7 @@ void gs_gen_emit_typescript(const struct gs_gen_model *model, struct gs_buffer *
     gs_buffer_text(out, gs_gen_support_ts);
     for (uint32_t i = 0; i < model->type_count; i++) {
         const struct gs_gen_field *type = &model->types[i];
-        write_maps(&(struct emitter){out, type->name.identifier, "State"}, type);
+        gs_gen_visit_maps(type, write_map, &(struct emitter){out, type->name.identifier, "State"});
         gs_buffer_printf(out, "\nexport type %sFilter =", type->name.identifier);
         gs_buffer_text(out, write_filters(out, type) > 0 ? ";\n" : " never;\n");
     }
