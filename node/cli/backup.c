@@ -15,6 +15,7 @@
 #include "node/runtime/config/key_variable.h"
 #include "node/runtime/config/single_region.h"
 #include "node/runtime/recovery/store_cluster.h"
+#include "node/script/lines.h"
 #include "node/store/engine.h"
 #include "node/store/last_backup.h"
 
@@ -113,11 +114,8 @@ static int show(const char *path, const struct gs_backup *backup, bool json, boo
         gs_json_uint(&out, "bytes", backup->bytes);
         gs_json_uint(&out, "findings", backup->findings);
         gs_json_array(&out, "named");
-        for (size_t start = 0, i = 0; i < backup->named.length; i++) {
-            if (backup->named.bytes[i] == '\n') {
-                gs_json_slice(&out, NULL, gs_slice_make(backup->named.bytes + start, i - start));
-                start = i + 1;
-            }
+        for (struct gs_slice rest = gs_slice_make(backup->named.bytes, backup->named.length); rest.length > 0;) {
+            gs_json_slice(&out, NULL, gs_lines_take(&rest));
         }
         gs_json_end_array(&out);
         show_warnings("backup", &backup->warnings, &out);

@@ -7,6 +7,7 @@
 #include "node/cli/files.h"
 #include "node/cli/options.h"
 #include "node/core/write/dot_names.h"
+#include "node/script/lines.h"
 
 #include <globalstate/text.h>
 
@@ -157,11 +158,9 @@ static const char *find_key(const char *line, size_t length, const char *key) {
 
 /* Copies the text, with `revoked` and the cut-offs behind the key on its line. */
 static void revoke_line(const struct gs_buffer *text, const char *key, const char *cuts, struct gs_buffer *out) {
-    const char *at = (const char *)text->bytes;
-    const char *end = at + text->length;
-    while (at < end) {
-        const char *newline = memchr(at, '\n', (size_t)(end - at));
-        size_t length = (size_t)((newline != NULL ? newline : end) - at);
+    for (struct gs_slice rest = gs_slice_make(text->bytes, text->length); rest.length > 0;) {
+        const char *at = (const char *)rest.bytes;
+        size_t length = gs_lines_take(&rest).length;
         const char *comment = memchr(at, '#', length);
         size_t words = comment != NULL ? (size_t)(comment - at) : length;
         const char *found = find_key(at, words, key);
@@ -179,7 +178,6 @@ static void revoke_line(const struct gs_buffer *text, const char *key, const cha
             gs_buffer_append(out, at, length);
         }
         gs_buffer_text(out, "\n");
-        at = newline != NULL ? newline + 1 : end;
     }
 }
 

@@ -10,6 +10,7 @@
 #include "node/history/verify_notes.h"
 #include "node/history/verify_repair.h"
 #include "node/history/verify_rows.h"
+#include "node/script/lines.h"
 #include "node/store/engine.h"
 #include "node/store/store.h"
 
@@ -47,12 +48,8 @@ static void print_json(const struct gs_verify_report *report) {
     gs_json_end_array(&out);
     gs_json_uint(&out, "findings", report->findings);
     gs_json_array(&out, "named");
-    size_t start = 0;
-    for (size_t i = 0; i < report->named.length; i++) {
-        if (report->named.bytes[i] == '\n') {
-            gs_json_slice(&out, NULL, gs_slice_make(report->named.bytes + start, i - start));
-            start = i + 1;
-        }
+    for (struct gs_slice rest = gs_slice_make(report->named.bytes, report->named.length); rest.length > 0;) {
+        gs_json_slice(&out, NULL, gs_lines_take(&rest));
     }
     gs_json_end_array(&out);
     gs_json_end_object(&out);
@@ -60,9 +57,7 @@ static void print_json(const struct gs_verify_report *report) {
 }
 
 static void print_text(const struct gs_verify_report *report, bool signatures) {
-    if (report->named.length > 0) {
-        gs_print_lines(stdout, gs_slice_make(report->named.bytes, report->named.length));
-    }
+    gs_print_lines(stdout, gs_slice_make(report->named.bytes, report->named.length));
     gs_print("%" PRIu64 " records, %" PRIu64 " events of %" PRIu64 " origins, %" PRIu64 " aggregates, %" PRIu64
              " checkpointed states, index over %" PRIu64 " records: ",
              report->records, report->events, report->origins, report->aggregates, report->states, report->indexed);

@@ -10,6 +10,7 @@
 #include "node/model/action.h"
 #include "node/model/revision.h"
 #include "node/script/action.h"
+#include "node/script/lines.h"
 #include "node/script/requires.h"
 
 #include <ctype.h>
@@ -222,12 +223,10 @@ static int read_object(const char *path, const char *example, struct gs_buffer *
 
 static int require_utf8(const char *path, struct gs_slice text, struct gs_problem *problem) {
     for (unsigned line = 1; text.length > 0; line++) {
-        const uint8_t *end = memchr(text.bytes, '\n', text.length);
-        const size_t length = end == NULL ? text.length : (size_t)(end - text.bytes) + 1;
-        if (!gs_utf8_valid(text.bytes, length)) {
+        const struct gs_slice each = gs_lines_take(&text);
+        if (!gs_utf8_valid(each.bytes, each.length)) {
             return gs_problem_set(problem, GS_EUTF8, NULL, "%s:%u: the file must be saved as UTF-8", path, line);
         }
-        text = gs_slice_make(text.bytes + length, text.length - length);
     }
     return 0;
 }

@@ -13,6 +13,7 @@
 #include "node/runtime/config/key_variable.h"
 #include "node/runtime/health/disk_room.h"
 #include "node/runtime/health/findings.h"
+#include "node/script/lines.h"
 #include "node/store/engine.h"
 
 #include <errno.h>
@@ -44,7 +45,7 @@ static void load_settings(const char *path, struct gs_slice text, struct gs_buff
     for (unsigned number = 1; text.length > 0; number++) {
         struct gs_slice name;
         struct gs_slice value;
-        if (!gs_settings_parse_line(gs_settings_next_line(&text), &name, &value)) {
+        if (!gs_settings_parse_line(gs_lines_take(&text), &name, &value)) {
             FINDING(out, "setting_invalid", "%s, line %u: a line must be NAME=VALUE or a comment", path, number);
         }
         char *copies[] = {strndup((const char *)name.bytes, name.length),

@@ -4,6 +4,7 @@
 #include "node/cli/deployment/settings_file.h"
 #include "node/cli/files.h"
 #include "node/runtime/config/url.h"
+#include "node/script/lines.h"
 #include "node/store/engine.h"
 
 #include <stdio.h>
@@ -111,7 +112,7 @@ int gs_region_list_read(const char *path, struct gs_region_list *list, struct gs
     for (unsigned number = 1; error == 0 && text.length > 0; number++) {
         char *line = (char *)list->text.bytes + (text.bytes - list->text.bytes);
         struct gs_problem cause = {0};
-        line[gs_settings_next_line(&text).length] = '\0';
+        line[gs_lines_take(&text).length] = '\0';
         if (read_line(line, list, &cause) != 0) {
             error = gs_problem_set(problem, GS_EINVAL, NULL, "%s, line %u: %s", path, number, cause.detail);
         }

@@ -1,6 +1,7 @@
 #include "node/cli/deployment/settings_file.h"
 
 #include "node/runtime/health/findings.h"
+#include "node/script/lines.h"
 
 #include <globalstate/json.h>
 #include <globalstate/text.h>
@@ -18,14 +19,6 @@ static struct gs_slice trim(const uint8_t *begin, const uint8_t *end) {
         end--;
     }
     return gs_slice_make(begin, (size_t)(end - begin));
-}
-
-struct gs_slice gs_settings_next_line(struct gs_slice *text) {
-    const uint8_t *feed = memchr(text->bytes, '\n', text->length);
-    const struct gs_slice line = gs_slice_make(text->bytes, feed != NULL ? (size_t)(feed - text->bytes) : text->length);
-    const size_t taken = line.length + (feed != NULL ? 1 : 0);
-    *text = gs_slice_make(text->bytes + taken, text->length - taken);
-    return line;
 }
 
 bool gs_settings_parse_line(struct gs_slice line, struct gs_slice *ret_name, struct gs_slice *ret_value) {
@@ -59,7 +52,7 @@ struct gs_slice gs_settings_find(struct gs_slice text, const char *name) {
     while (text.length > 0) {
         struct gs_slice each;
         struct gs_slice value;
-        if (gs_settings_parse_line(gs_settings_next_line(&text), &each, &value) && gs_slice_is(each, name)) {
+        if (gs_settings_parse_line(gs_lines_take(&text), &each, &value) && gs_slice_is(each, name)) {
             found = value;
         }
     }

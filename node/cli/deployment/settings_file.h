@@ -8,8 +8,6 @@
 
 enum { GS_SETTINGS_FILE_MAX = 1024 * 1024 };
 
-/* Removes the first line from `text`, and returns it without its line feed. */
-struct gs_slice gs_settings_next_line(struct gs_slice *text);
 /* Splits a line into slices of it. The name is empty for a blank line or a comment. Returns false for any other line
  * that is no assignment. */
 bool gs_settings_parse_line(struct gs_slice line, struct gs_slice *ret_name, struct gs_slice *ret_value);

@@ -14,6 +14,7 @@
 #include "node/cli/options.h"
 #include "node/model/retention.h"
 #include "node/runtime/config/config.h"
+#include "node/script/lines.h"
 #include "node/store/engine.h"
 
 #include <errno.h>
@@ -72,7 +73,7 @@ static int create(struct setup *setup, const char *region, const char *name, con
 static void edit(struct gs_slice text, const struct change *changes, size_t count, struct gs_buffer *out) {
     uint64_t done = 0;
     while (text.length > 0) {
-        const struct gs_slice line = gs_settings_next_line(&text);
+        const struct gs_slice line = gs_lines_take(&text);
         const size_t skip = line.length > 1 && line.bytes[0] == '#' && line.bytes[1] != ' ' ? 1 : 0;
         struct gs_slice name;
         struct gs_slice value;
@@ -300,7 +301,7 @@ static int write_settings(struct setup *setup, const char *region, const char *n
         char setting[64];
         struct gs_slice each;
         struct gs_slice value;
-        (void)gs_settings_parse_line(gs_settings_next_line(&text), &each, &value);
+        (void)gs_settings_parse_line(gs_lines_take(&text), &each, &value);
         snprintf(setting, sizeof setting, "%.*s", TEXT(each));
         if (each.length > 0 && strcmp(setting, "GS_SEEDS") != 0 &&
             gs_slice_compare(gs_settings_find(gs_contents_of(&kept), setting), value) != 0) {
