@@ -14,11 +14,6 @@
 
 enum { POLL_MS = 100, ENTRIES_MAX = 1 << 16, ABBREVIATED = 4 };
 
-static void read_text(struct gs_slice value, char *ret_text, size_t size) {
-    const struct gs_slice text = gs_item_text(value);
-    snprintf(ret_text, size, "%.*s", (int)text.length, text.length > 0 ? (const char *)text.bytes : "");
-}
-
 /* Removes the incarnation suffix: "eu-west~1a2b" becomes "eu-west". */
 static void strip_incarnation(const char *name, char *ret_region, size_t size) {
     snprintf(ret_region, size, "%.*s", (int)strcspn(name, "~"), name);
@@ -27,7 +22,7 @@ static void strip_incarnation(const char *name, char *ret_region, size_t size) {
 /* Resolves a name in a node's vectors to an origin id. The node names an unknown origin by a prefix of its id. */
 static void read_id(const struct gs_region_view *region, const char *name, char *ret_id, size_t size) {
     const char *mark = strrchr(name, '~');
-    read_text(gs_map_get(gs_region_member(region, "origins"), name), ret_id, size);
+    gs_show_text(gs_region_member(region, "origins"), name, ret_id, size);
     if (ret_id[0] == '\0') {
         bool abbreviated = mark != NULL && strlen(mark + 1) == ABBREVIATED;
         snprintf(ret_id, size, "%s", abbreviated ? mark + 1 : name);
@@ -122,11 +117,9 @@ void gs_convergence_begin(struct gs_convergence *convergence, struct gs_region_v
             visit(&regions[i], gs_region_member(&regions[i], "vector"), raise_target, convergence);
         }
     }
-    struct gs_items peers = list_peers(speaker);
-    while (gs_items_next(&peers)) {
-        const struct gs_slice peer = peers.value;
-        if (!gs_item_is_true(gs_map_get(peer, "retired"))) {
-            visit(speaker, gs_map_get(peer, "vector"), raise_target, convergence);
+    for (struct gs_items peer = list_peers(speaker); gs_items_next(&peer);) {
+        if (!gs_show_flag(peer.value, "retired")) {
+            visit(speaker, gs_map_get(peer.value, "vector"), raise_target, convergence);
         }
     }
 }
@@ -151,7 +144,8 @@ static void look_for(void *context, const char *id, const char *name, uint64_t s
 static bool is_closed(const struct gs_region_view *region, const char *id) {
     for (struct gs_items each = gs_items_of(gs_region_member(region, "closed")); gs_items_next(&each);) {
         char origin[GS_ORIGIN_ID_SIZE];
-        read_text(each.value, origin, sizeof origin);
+        const struct gs_slice text = gs_item_text(each.value);
+        snprintf(origin, sizeof origin, "%.*s", (int)text.length, text.length > 0 ? (const char *)text.bytes : "");
         if (is_same(origin, id)) {
             return true;
         }
@@ -200,7 +194,7 @@ static void compare(struct gs_convergence *convergence, const struct gs_region_v
 }
 
 static void name_of(const struct gs_region_view *region, char *ret_name, size_t size) {
-    read_text(gs_region_member(region, "region"), ret_name, size);
+    gs_show_text(gs_contents_of(&region->cluster), "region", ret_name, size);
     if (ret_name[0] == '\0') {
         snprintf(ret_name, size, "%s", region->url);
     }
@@ -237,8 +231,8 @@ static bool check_peers(struct gs_convergence *convergence) {
         const struct gs_slice peer = peers.value;
         uint32_t before = convergence->lack_count;
         char name[72], state[16];
-        read_text(gs_map_get(peer, "region"), name, sizeof name);
-        read_text(gs_map_get(peer, "state"), state, sizeof state);
+        gs_show_text(peer, "region", name, sizeof name);
+        gs_show_text(peer, "state", state, sizeof state);
         if (!gs_item_is_true(gs_map_get(peer, "retired")) && find_region(convergence, name) == NULL) {
             compare(convergence, speaker, gs_map_get(peer, "vector"), name);
             convergence->parties += convergence->peers_too ? 1 : 0; /* else its URL has been counted */
@@ -285,9 +279,9 @@ static bool find_quarantined(struct gs_region_view *region, const char *of, stru
         for (struct gs_items each = gs_show_items(gs_contents_of(&value), "items"); !found && gs_items_next(&each);) {
             const struct gs_slice item = each.value;
             char name[72], whose[72], detail[160], since[32];
-            read_text(gs_map_get(item, "region"), name, sizeof name);
-            read_text(gs_map_get(item, "detail"), detail, sizeof detail);
-            read_text(gs_map_get(item, "heldAt"), since, sizeof since);
+            gs_show_text(item, "region", name, sizeof name);
+            gs_show_text(item, "detail", detail, sizeof detail);
+            gs_show_text(item, "heldAt", since, sizeof since);
             strip_incarnation(name, whose, sizeof whose);
             found = strcmp(whose, of) == 0;
             if (found) {
@@ -330,7 +324,7 @@ static void take_age(struct gs_slice peer, struct gs_lack *lack) {
 /* Describes a region's link to another region. */
 static void explain_link(struct gs_slice peer, const char *other, struct gs_lack *lack) {
     char state[16];
-    read_text(gs_map_get(peer, "state"), state, sizeof state);
+    gs_show_text(peer, "state", state, sizeof state);
     if (strcmp(state, "alive") == 0) {
         snprintf(lack->why, sizeof lack->why, "they are being replicated");
         return;

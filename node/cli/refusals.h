@@ -2,15 +2,14 @@
 #ifndef GS_NODE_CLI_REFUSALS_H
 #define GS_NODE_CLI_REFUSALS_H
 
+#include "node/base/items.h"
 #include "node/cli/http_client.h"
-
-#include <globalstate/codec.h>
 
 struct gs_refusals {
     uint32_t event;          /* the current event's index in the batch */
     struct gs_slice problem; /* the event's problem document as MessagePack; valid until gs_refusals_close */
     struct gs_buffer answer; /* the parsed response body; owned */
-    struct gs_reader reader;
+    struct gs_items events;
     uint32_t next, count;
 };
 

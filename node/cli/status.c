@@ -65,8 +65,7 @@ static void print_peer(struct gs_slice peer, const struct gs_region_view *view) 
 }
 
 static struct gs_slice health_member(const struct gs_region_view *region, const char *name) {
-    struct gs_slice health = gs_slice_make(region->health.bytes, region->health.length);
-    return health.length > 0 ? gs_map_get(health, name) : health;
+    return gs_map_get(gs_contents_of(&region->health), name);
 }
 
 /* Empty unless the process runs with GS_STANDBY. */

@@ -14,11 +14,9 @@
 #include <string.h>
 
 static void print_suspended(struct gs_slice suspension, struct gs_shard shard) {
-    const struct gs_slice region = gs_map_text(suspension, "region");
-    const struct gs_slice heir = gs_map_text(suspension, "heir");
     gs_shard_print_label(shard);
-    gs_print("%.*s is suspended until it returns: %.*s takes over its homes and rights\n", (int)region.length,
-             (const char *)region.bytes, (int)heir.length, (const char *)heir.bytes);
+    gs_show_print_text(suspension, "region", " is suspended until it returns: ");
+    gs_show_print_text(suspension, "heir", " takes over its homes and rights\n");
 }
 
 static void print_unfenced(struct gs_slice response, struct gs_shard shard) {

@@ -50,9 +50,8 @@ static int call(struct gs_cli_client *client, const char *method, const char *pa
 }
 
 static bool is_over(struct gs_slice sync) {
-    char status[16];
-    gs_show_text(sync, "status", status, sizeof status);
-    return strcmp(status, "queued") != 0 && strcmp(status, "running") != 0;
+    const struct gs_slice status = gs_map_text(sync, "status");
+    return !gs_slice_is(status, "queued") && !gs_slice_is(status, "running");
 }
 
 /* Until it is over. A node that restarts meanwhile goes on with the sync, so a few calls may fail. */

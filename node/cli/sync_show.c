@@ -10,13 +10,6 @@
 
 enum { BAR = 20, STEP_PERCENT = 10, DIGEST_SHOWN = 16 };
 
-/* Before the first item of a list; the number of items. */
-static uint32_t open_list(struct gs_slice map, const char *member, struct gs_reader *ret_reader) {
-    struct gs_slice list = gs_map_get(map, member);
-    gs_reader_init(ret_reader, list.bytes, list.length);
-    return gs_value_kind(list) == GS_KIND_ARRAY ? gs_read_array(ret_reader, UINT32_MAX) : 0;
-}
-
 static uint64_t count_lacking(struct gs_slice peer) {
     const struct gs_slice lacking = gs_map_get(peer, "lacking");
     return gs_show_number(lacking, "here") + gs_show_number(lacking, "there");
@@ -57,15 +50,15 @@ static void say_peer(struct gs_slice peer, uint64_t percent) {
 }
 
 void gs_sync_show_progress(struct gs_sync_show *show, struct gs_slice sync) {
-    struct gs_reader reader;
-    uint32_t count = show->json ? 0 : open_list(sync, "peers", &reader);
+    struct gs_items peers = gs_show_items(sync, "peers");
+    uint32_t count = show->json ? 0 : peers.left;
     bool terminal = isatty(STDERR_FILENO) == 1;
     if (terminal && show->lines > 0) {
         gs_print_to(stderr, "\033[%uA", show->lines);
     }
     count = count < GS_SYNC_SHOW_PEERS_MAX ? count : GS_SYNC_SHOW_PEERS_MAX;
-    for (uint32_t i = 0; i < count; i++) {
-        struct gs_slice peer = gs_skip_value(&reader);
+    for (uint32_t i = 0; i < count && gs_items_next(&peers); i++) {
+        struct gs_slice peer = peers.value;
         uint64_t percent = gs_show_number(peer, "percent");
         if (terminal) {
             draw_peer(peer, percent);
@@ -78,26 +71,18 @@ void gs_sync_show_progress(struct gs_sync_show *show, struct gs_slice sync) {
 }
 
 static void print_fields(struct gs_slice difference) {
-    struct gs_reader reader;
-    for (uint32_t left = open_list(difference, "fields", &reader); left > 0; left--) {
-        struct gs_slice field = gs_skip_value(&reader);
-        struct gs_buffer ours = {0};
-        struct gs_buffer theirs = {0};
+    for (struct gs_items field = gs_show_items(difference, "fields"); gs_items_next(&field);) {
         char path[520];
-        gs_show_text(field, "path", path, sizeof path);
-        gs_json_write(gs_map_get(field, "local"), &ours);
-        gs_json_write(gs_map_get(field, "remote"), &theirs);
-        gs_print("      %s  local %.*s  remote %.*s\n", path[0] != '\0' ? path : "(history)", (int)ours.length,
-                 (const char *)ours.bytes, (int)theirs.length, (const char *)theirs.bytes);
-        gs_buffer_close(&ours);
-        gs_buffer_close(&theirs);
+        gs_show_text(field.value, "path", path, sizeof path);
+        gs_print("      %s  local ", path[0] != '\0' ? path : "(history)");
+        gs_show_print_json(field.value, "local", "  remote ");
+        gs_show_print_json(field.value, "remote", "\n");
     }
 }
 
 static void print_differences(struct gs_slice peer) {
-    struct gs_reader reader;
-    for (uint32_t left = open_list(peer, "differences", &reader); left > 0; left--) {
-        struct gs_slice difference = gs_skip_value(&reader);
+    for (struct gs_items each = gs_show_items(peer, "differences"); gs_items_next(&each);) {
+        struct gs_slice difference = each.value;
         char type[136], id[136], fault[16];
         gs_show_text(difference, "aggregateType", type, sizeof type);
         gs_show_text(difference, "aggregateId", id, sizeof id);
@@ -151,12 +136,9 @@ static void print_plan(struct gs_slice peer) {
 }
 
 int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
-    char status[16];
-    struct gs_reader reader;
     bool plan = gs_show_flag(sync, "dryRun");
     bool converged = gs_show_flag(sync, "converged");
-    gs_show_text(sync, "status", status, sizeof status);
-    bool completed = strcmp(status, "completed") == 0;
+    bool completed = gs_slice_is(gs_map_text(sync, "status"), "completed");
     int result = completed && (converged || plan) ? 0 : 1;
     if (show->json) {
         gs_show_print_value(sync, "\n");
@@ -166,10 +148,9 @@ int gs_sync_show_result(const struct gs_sync_show *show, struct gs_slice sync) {
         gs_print("%-16s %-*s  %-*s  %8s  %8s\n", "region", DIGEST_SHOWN, "local digest", DIGEST_SHOWN, "remote digest",
                  "differ", "repaired");
     }
-    uint32_t count = open_list(sync, "peers", &reader);
     bool lacking = false;
-    for (uint32_t i = 0; i < count; i++) {
-        struct gs_slice peer = gs_skip_value(&reader);
+    for (struct gs_items each = gs_show_items(sync, "peers"); gs_items_next(&each);) {
+        struct gs_slice peer = each.value;
         lacking = lacking || only_lacks_events(peer);
         if (plan) {
             print_plan(peer);

@@ -4,6 +4,7 @@
 #include "node/auth/deny_list.h"
 #include "node/auth/words.h"
 #include "node/base/clock.h"
+#include "node/base/items.h"
 #include "node/base/system/file.h"
 #include "node/base/system/terminal.h"
 #include "node/cli/command_line.h"
@@ -44,12 +45,7 @@ static int read_claims(struct gs_slice token, struct gs_buffer *claims, struct g
 }
 
 static int64_t read_expiry(struct gs_slice value) {
-    struct gs_reader reader;
-    if (value.bytes == NULL || gs_value_kind(value) != GS_KIND_INT) {
-        return INT64_MAX;
-    }
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_int(&reader);
+    return gs_value_kind(value) == GS_KIND_INT ? gs_item_integer(value) : INT64_MAX;
 }
 
 static int add_line(struct gs_slice id, int64_t expires_s, struct gs_buffer *lines, struct gs_problem *problem) {
@@ -86,10 +82,7 @@ static int add_token(const char *text, struct gs_buffer *lines, struct gs_proble
                            "the token has no `jti` and cannot be revoked individually; replace the key that signed it");
     }
     if (error == 0) {
-        struct gs_reader reader;
-        gs_reader_init(&reader, id.bytes, id.length);
-        id = gs_read_str(&reader, id.length);
-        error = add_line(id, read_expiry(gs_map_get(map, "exp")), lines, problem);
+        error = add_line(gs_item_text(id), read_expiry(gs_map_get(map, "exp")), lines, problem);
     }
     gs_buffer_close(&claims);
     return error;

@@ -1,9 +1,11 @@
 #include "node/cli/trace.h"
 
 #include "gossip/batch.h"
+#include "node/base/items.h"
 #include "node/base/table.h"
 
 #include <globalstate/json.h>
+#include <globalstate/json_document.h>
 #include <globalstate/text.h>
 
 #include <stdlib.h>
@@ -30,12 +32,6 @@ struct reading {
 
 static int wrong(struct reading *reading, int error, const char *what) {
     return gs_problem_set(reading->problem, error, "", "line %u of the trace: %s", reading->line, what);
-}
-
-static struct gs_slice text_of(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return value.length > 0 ? gs_read_str(&reader, value.length) : value;
 }
 
 static char *copy_text(struct gs_trace *trace, struct gs_slice text) {
@@ -69,30 +65,20 @@ static uint32_t number_of(struct reading *reading, struct gs_slice type, struct 
 
 /* The line's object as JSON, without the member `region`. */
 static void write_body(struct gs_slice object, struct gs_buffer *out) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, object.bytes, object.length);
-    uint32_t count = gs_read_map(&reader, UINT32_MAX);
-    bool first = true;
-    gs_buffer_text(out, "{");
-    for (uint32_t i = 0; i < count; i++) {
-        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        struct gs_slice value = gs_read_value(&reader);
-        if (name.length == 6 && memcmp(name.bytes, "region", 6) == 0) {
-            continue;
+    gs_json_object(out, NULL);
+    for (struct gs_items each = gs_items_of(object); gs_items_next(&each);) {
+        if (!gs_slice_is(each.name, "region")) {
+            gs_json_key(out, each.name);
+            gs_json_value(out, NULL, each.value);
         }
-        gs_buffer_text(out, first ? "" : ",");
-        gs_json_write_string(name.bytes, name.length, out);
-        gs_buffer_text(out, ":");
-        gs_json_write(value, out);
-        first = false;
     }
-    gs_buffer_text(out, "}");
+    gs_json_end_object(out);
 }
 
 static int add_event(struct reading *reading, struct gs_slice object) {
     struct gs_trace *trace = reading->trace;
-    struct gs_slice type = text_of(gs_map_get(object, "aggregateType"));
-    struct gs_slice id = text_of(gs_map_get(object, "aggregateId"));
+    struct gs_slice type = gs_map_text(object, "aggregateType");
+    struct gs_slice id = gs_map_text(object, "aggregateId");
     struct gs_slice region = gs_map_get(object, "region");
     struct gs_reader reader;
     gs_reader_init(&reader, region.bytes, region.length);

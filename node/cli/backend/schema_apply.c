@@ -12,11 +12,13 @@
 #include "node/cli/backend/schema_text.h"
 #include "node/cli/backend/schema_timers.h"
 #include "node/cli/command_line.h"
+#include "node/cli/show.h"
 #include "node/model/action.h"
 
 #include <globalstate/delta.h>
 
 #include <glob.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
@@ -41,40 +43,26 @@ static bool next_shard(struct gs_schema_session *session) {
     return has_next;
 }
 
-static unsigned long long count_of(struct gs_slice map, const char *name) {
-    struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_uint(&reader);
-}
-
-static void print_text(const char *before, struct gs_slice map, const char *name, const char *after) {
-    struct gs_slice text = gs_map_text(map, name);
-    gs_print("%s%.*s%s", before, (int)text.length, text.length > 0 ? (const char *)text.bytes : "", after);
-}
-
 static void print_contradictions(struct gs_schema_session *session) {
     const struct gs_slice result = gs_contents_of(&session->client.response);
-    struct gs_slice complete = gs_map_get(result, "complete");
-    struct gs_reader reader;
-    gs_reader_init(&reader, complete.bytes, complete.length);
-    const bool is_complete = complete.length == 0 || gs_read_bool(&reader);
-    if (count_of(result, "contradicting") > 0 || !is_complete) {
-        gs_print("  %llu of %llu aggregates contradict this schema%s\n", count_of(result, "contradicting"),
-                 count_of(result, "checked"), is_complete ? "" : "; the time limit ended the scan");
+    const bool is_complete = gs_map_get(result, "complete").length == 0 || gs_show_flag(result, "complete");
+    if (gs_show_number(result, "contradicting") > 0 || !is_complete) {
+        gs_print("  %" PRIu64 " of %" PRIu64 " aggregates contradict this schema%s\n",
+                 gs_show_number(result, "contradicting"), gs_show_number(result, "checked"),
+                 is_complete ? "" : "; the time limit ended the scan");
     }
     for (struct gs_items items = gs_items_of(gs_map_get(result, "contradictions")); gs_items_next(&items);) {
         for (struct gs_items each = gs_items_of(gs_map_get(items.value, "violations")); gs_items_next(&each);) {
-            print_text("    ", items.value, "aggregateId", " ");
-            print_text("", each.value, "path", ": ");
-            print_text("", each.value, "detail", "");
-            gs_print("\n");
+            gs_print("    ");
+            gs_show_print_text(items.value, "aggregateId", " ");
+            gs_show_print_text(each.value, "path", ": ");
+            gs_show_print_text(each.value, "detail", "\n");
         }
     }
     for (struct gs_items warnings = gs_items_of(gs_map_get(result, "warnings")); gs_items_next(&warnings);) {
         session->warning_count++;
-        print_text("  warning: ", warnings.value, "detail", "");
-        gs_print("\n");
+        gs_print("  warning: ");
+        gs_show_print_text(warnings.value, "detail", "\n");
     }
 }
 
@@ -83,7 +71,7 @@ static void warn_of_contradictions(struct gs_schema_session *session, const stru
     const struct gs_slice result = gs_contents_of(&session->client.response);
     const char *directory = session->client.directory;
     char path[PATH_MAX];
-    if (!session->is_strict || session->accepts_contradictions || count_of(result, "contradicting") == 0) {
+    if (!session->is_strict || session->accepts_contradictions || gs_show_number(result, "contradicting") == 0) {
         return;
     }
     struct gs_items items = gs_items_of(gs_map_get(result, "contradictions"));
@@ -583,11 +571,12 @@ static void print_history(const struct gs_schema_session *session, struct gs_ite
     }
     print_history(session, items); /* the newest comes first */
     gs_shard_print_label(session->shards.current);
-    print_text("", items.value, "revision", "  ");
-    print_text("", items.value, "time", "  ");
-    print_text("", items.value, "kind", "");
+    gs_show_print_text(items.value, "revision", "  ");
+    gs_show_print_text(items.value, "time", "  ");
+    gs_show_print_text(items.value, "kind", "");
     if (gs_map_text(items.value, "author").length > 0) {
-        print_text(" by ", items.value, "author", "");
+        gs_print(" by ");
+        gs_show_print_text(items.value, "author", "");
     }
     gs_print("%s\n", gs_slice_is(gs_map_get(items.value, "current"), "\xc3") ? "  (in force)" : "");
 }

@@ -78,10 +78,7 @@ static void see_items(struct survey *survey, struct gs_slice container) {
 
 static void see_row(void *context, uint32_t index, struct gs_slice row) {
     struct survey *survey = context;
-    const struct gs_slice id = gs_map_get(row, "id");
-    struct gs_reader reader;
-    gs_reader_init(&reader, id.bytes, id.length);
-    survey->had_own_ids |= survey->side == BEFORE && gs_read_int(&reader) != (int64_t)index + 1;
+    survey->had_own_ids |= survey->side == BEFORE && gs_item_integer(gs_map_get(row, "id")) != (int64_t)index + 1;
     survey->row = index;
     see_items(survey, row);
 }

@@ -15,8 +15,7 @@ enum { LOOKAHEAD_LINES = 64 };
 
 /* A canonical map, read in the order of its names. */
 struct members {
-    struct gs_reader reader;
-    uint32_t left;
+    struct gs_items items;
     bool is_top; /* the schema itself */
     bool has;    /* `name` and `value` are valid */
     struct gs_slice name, value;
@@ -24,18 +23,16 @@ struct members {
 
 static void advance(struct members *members) {
     members->has = false;
-    while (members->left > 0 && !members->has) {
-        members->left--;
-        members->name = gs_read_str(&members->reader, SIZE_MAX);
-        members->value = gs_skip_value(&members->reader);
-        members->has = members->reader.error == 0 && !(members->is_top && gs_schema_adds(members->name));
+    while (!members->has && gs_items_next(&members->items)) {
+        members->name = members->items.name;
+        members->value = members->items.value;
+        members->has = !(members->is_top && gs_schema_adds(members->name));
     }
 }
 
 static struct members members_of(struct gs_slice map, bool is_top) {
     struct members members = {.is_top = is_top};
-    gs_reader_init(&members.reader, map.bytes, map.length);
-    members.left = gs_value_kind(map) == GS_KIND_MAP ? gs_read_map(&members.reader, UINT32_MAX) : 0;
+    members.items = gs_items_of(gs_value_kind(map) == GS_KIND_MAP ? map : (struct gs_slice){0});
     advance(&members);
     return members;
 }

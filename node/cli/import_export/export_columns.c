@@ -1,5 +1,6 @@
 #include "node/cli/import_export/export_columns.h"
 
+#include "node/base/items.h"
 #include "node/cli/import_export/import_fields.h"
 #include "node/sheet/ids.h"
 #include "node/sheet/layout.h"
@@ -14,16 +15,6 @@
 #include <strings.h>
 
 enum { TEXT = 1, NUMBER = 2, SWITCH = 4, VALUE = 8, PARTS_MAX = 100, KEPT_DIGITS = 15 /* a spreadsheet's precision */ };
-
-static struct gs_slice text_of(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_str(&reader, SIZE_MAX);
-}
-
-static bool names_id(struct gs_slice text, const struct gs_export_style *style) {
-    return text.length == strlen(style->id) && strncasecmp((const char *)text.bytes, style->id, text.length) == 0;
-}
 
 static bool is_long_integer(struct gs_slice value, struct gs_slice json) {
     return gs_value_kind(value) == GS_KIND_INT && json.length > (size_t)KEPT_DIGITS + (json.bytes[0] == '-');
@@ -43,7 +34,7 @@ static uint32_t see_number(struct gs_export_column *column, const struct gs_expo
 
 /* Tables have no zero bytes; a row with the name of the ids may be taken for a header. */
 static bool needs_json(struct gs_slice text, const struct gs_export_style *style) {
-    return memchr(text.bytes, '\0', text.length) != NULL || names_id(text, style) ||
+    return memchr(text.bytes, '\0', text.length) != NULL || gs_sheet_is_name(text, style->id) ||
            (gs_spelled_closes_quotation(text) && gs_spelled_needs_apostrophe(text));
 }
 
@@ -68,8 +59,8 @@ static uint32_t kind_of(struct gs_export_column *column, const struct gs_export_
     case GS_KIND_DOUBLE:
         return see_number(column, style, value);
     case GS_KIND_STR:
-        see_answer(column, text_of(value));
-        return needs_json(text_of(value), style) ? TEXT | VALUE : TEXT;
+        see_answer(column, gs_item_text(value));
+        return needs_json(gs_item_text(value), style) ? TEXT | VALUE : TEXT;
     default:
         return VALUE;
     }
@@ -97,23 +88,6 @@ static uint32_t find_or_add(struct gs_export_columns *columns, const char *point
     return column;
 }
 
-static void append_name(struct gs_buffer *pointer, struct gs_slice name) {
-    gs_buffer_byte(pointer, '/');
-    for (size_t i = 0; i < name.length; i++) {
-        if (name.bytes[i] == '~' || name.bytes[i] == '/') {
-            gs_buffer_text(pointer, name.bytes[i] == '~' ? "~0" : "~1");
-        } else {
-            gs_buffer_byte(pointer, name.bytes[i]);
-        }
-    }
-}
-
-static bool has_members(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_MAP && gs_read_map(&reader, UINT32_MAX) > 0;
-}
-
 /* Receives each value that has a cell. `root` is the index of the column of its top-level field. */
 typedef void (*visit_fn)(struct gs_export_columns *columns, const char *pointer, uint32_t root, struct gs_slice value);
 
@@ -125,14 +99,10 @@ struct walk {
 };
 
 static void visit_members(struct walk *walk, struct gs_slice map, uint32_t root) {
-    struct gs_reader reader;
     size_t begin = walk->pointer.length;
-    gs_reader_init(&reader, map.bytes, map.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        struct gs_slice value = gs_skip_value(&reader);
-        append_name(&walk->pointer, name);
+    for (struct gs_items each = gs_items_of(map); gs_items_next(&each);) {
+        const struct gs_slice value = each.value;
+        gs_path_write(&(struct gs_path){.depth = 1, .names = &each.name}, &walk->pointer);
         gs_buffer_byte(&walk->pointer, '\0');
         if (begin == 0) {
             const char *pointer = (const char *)walk->pointer.bytes;
@@ -140,7 +110,7 @@ static void visit_members(struct walk *walk, struct gs_slice map, uint32_t root)
         }
         const struct gs_export_columns *columns = walk->columns;
         bool is_whole = begin == 0 && root < columns->count && columns->columns[root].is_whole;
-        if (has_members(value) && !is_whole) {
+        if (gs_value_kind(value) == GS_KIND_MAP && gs_items_of(value).left > 0 && !is_whole) {
             walk->pointer.length--;
             visit_members(walk, value, root);
         } else {
@@ -321,7 +291,7 @@ static void write_value(const struct gs_export_column *column, const struct gs_e
     struct gs_buffer json = {0};
     enum gs_kind kind = gs_value_kind(value);
     if (kind == GS_KIND_STR && !is_mixed(column)) {
-        write_text(text_of(value), style->separator, out);
+        write_text(gs_item_text(value), style->separator, out);
         return;
     }
     gs_json_write(value, &json);
@@ -381,7 +351,7 @@ void gs_export_write_row(struct gs_export_columns *columns, const struct gs_expo
     gs_buffer_close(&walk.pointer);
     const bool is_type = gs_sheet_type_read(id, &(struct gs_sheet_type){});
     const bool is_summary = gs_sheet_id_is_total(id) || gs_sheet_is_name(id, "average");
-    gs_buffer_text(out, is_changed(id) || names_id(id, style) || is_summary || is_type ? "'" : "");
+    gs_buffer_text(out, is_changed(id) || gs_sheet_is_name(id, style->id) || is_summary || is_type ? "'" : "");
     gs_buffer_append(out, id.bytes, id.length);
     for (uint32_t i = 0; i < columns->count; i++) {
         gs_buffer_byte(out, (uint8_t)style->separator);

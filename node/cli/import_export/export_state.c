@@ -73,7 +73,6 @@ static struct gs_export_item read_item(struct gs_slice map) {
 /* {"id":…, and the state's members}. */
 static int write_line(struct exporting *exporting, struct gs_slice id, struct gs_slice state) {
     struct gs_buffer line = {0};
-    struct gs_reader reader;
     if (gs_map_get(state, exporting->style.id).length > 0) {
         return gs_cli_fail("export-state",
                            "%s/%.*s has a field named \"%s\"; choose another name for the id column with --id",
@@ -82,11 +81,9 @@ static int write_line(struct exporting *exporting, struct gs_slice id, struct gs
     gs_json_object(&line, NULL);
     gs_json_key(&line, gs_slice_make(exporting->style.id, strlen(exporting->style.id)));
     gs_json_slice(&line, NULL, id);
-    gs_reader_init(&reader, state.bytes, state.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        gs_json_key(&line, gs_read_str(&reader, SIZE_MAX));
-        gs_json_value(&line, NULL, gs_skip_value(&reader));
+    for (struct gs_items each = gs_items_of(state); gs_items_next(&each);) {
+        gs_json_key(&line, each.name);
+        gs_json_value(&line, NULL, each.value);
     }
     gs_json_end_object(&line);
     gs_cli_print_line(exporting->out, &line);

@@ -1,6 +1,7 @@
 /* `globalstate import` converts a table to state. It reads the file twice, because a column's type depends on all of
  * its cells. */
 #include "node/model/import.h"
+#include "gossip/batch.h"
 #include "gossip/identity.h"
 #include "node/base/clock.h"
 #include "node/base/system/terminal.h"
@@ -593,12 +594,6 @@ static bool read_words(const struct words *words, struct import *import) {
     return true;
 }
 
-static bool is_name(const char *text) {
-    size_t length = strlen(text);
-    return length >= 1 && length <= 128 &&
-           strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_.:-") == length;
-}
-
 int gs_cli_import(int argc, char **argv) {
     struct import import = {.options = {.id = "id"}, .file = -1, .shards = {.command = "import"}};
     struct words given = {0};
@@ -641,7 +636,7 @@ int gs_cli_import(int argc, char **argv) {
         {0},
     };
     gs_options_parse("import", "FILE --type TYPE [--id COLUMN] [--dry-run] …", argc, argv, options, &import.path, 1);
-    if (import.type != NULL && !is_name(import.type)) {
+    if (import.type != NULL && !gs_id_valid(gs_characters_of(import.type))) {
         return gs_cli_usage("import", "\"%s\" is not a type name (up to 128 characters from A-Z a-z 0-9 _ . : -)",
                             import.type);
     }

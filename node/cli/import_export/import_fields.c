@@ -1,5 +1,6 @@
 #include "node/cli/import_export/import_fields.h"
 
+#include "node/base/items.h"
 #include "node/sheet/layout.h"
 #include "node/sheet/spelled.h"
 
@@ -436,15 +437,13 @@ int gs_import_fields_decide(struct gs_import_fields *fields, const struct gs_she
 /* Converts an mvregister's array, which starts at `begin`, to the value to write. */
 static int take_out(struct gs_buffer *out, size_t begin, struct gs_problem *problem) {
     struct gs_buffer value = {0};
-    struct gs_reader reader;
     int error =
         gs_json_parse((const char *)out->bytes + begin, out->length - begin, GS_VALUE_DEPTH_MAX, &value, problem);
     if (error == 0) {
-        gs_reader_init(&reader, value.bytes, value.length);
-        reader.nodes_left = UINT32_MAX;
-        if (gs_read_array(&reader, UINT32_MAX) == 1) {
+        struct gs_items only = gs_items_of(gs_contents_of(&value));
+        if (only.left == 1 && gs_items_next(&only)) {
             out->length = begin;
-            gs_json_write(gs_skip_value(&reader), out);
+            gs_json_write(only.value, out);
         } else {
             error =
                 gs_problem_set(problem, GS_EINVAL, "",

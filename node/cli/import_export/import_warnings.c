@@ -1,5 +1,6 @@
 #include "node/cli/import_export/import_warnings.h"
 
+#include "node/base/items.h"
 #include "node/base/system/terminal.h"
 
 #include <globalstate/json.h>
@@ -105,14 +106,10 @@ static void check_keys(struct gs_import_warnings *warnings, const struct gs_sche
     if (depth == GS_PATH_DEPTH_MAX || gs_value_kind(value) != GS_KIND_MAP) {
         return;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
-    for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0; left--) {
-        names[depth] = gs_read_str(&reader, SIZE_MAX);
-        const struct gs_slice member = gs_skip_value(&reader);
+    for (struct gs_items member = gs_items_of(value); gs_items_next(&member);) {
+        names[depth] = member.name;
         if (check_path(warnings, schema, &(struct gs_path){.depth = depth + 1, .names = names})) {
-            check_keys(warnings, schema, names, depth + 1, member);
+            check_keys(warnings, schema, names, depth + 1, member.value);
         }
     }
 }

@@ -44,10 +44,7 @@ void *gs_rollback_intern(struct gs_table *table, struct gs_arena *arena, struct 
 }
 
 int64_t gs_rollback_integer(struct gs_slice map, const char *name) {
-    const struct gs_slice value = gs_map_get(map, name);
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_read_int(&reader);
+    return gs_item_integer(gs_map_get(map, name));
 }
 
 static int fetch(struct search *search, const char *path, struct gs_slice body) {
