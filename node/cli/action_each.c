@@ -202,9 +202,7 @@ static int call_all(struct run *run, struct gs_shards *shards, const char *advic
     gs_sender_close(sender);
     const uint64_t reached = run->called + run->skipped + run->failed;
     gs_progress_finish(&run->bulk.progress, reached);
-    if (run->failures.length > 0) {
-        gs_print_lines(stdout, gs_contents_of(&run->failures));
-    }
+    gs_print_lines(stdout, gs_contents_of(&run->failures));
     gs_print("%s %s for %" PRIu64 " of %" PRIu64 " aggregates; %" PRIu64 " were already done, %" PRIu64 " failed.\n",
              run->options->is_dry_run ? "Would call" : "Called", run->options->action, run->called, run->count,
              run->skipped, run->failed);

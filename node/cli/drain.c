@@ -81,13 +81,11 @@ int gs_cli_drain(int argc, char **argv) {
                      argc, argv, options, NULL, 0);
     const char *name = ends ? region : to;
     if ((ends ? to : region) != NULL) {
-        gs_cli_usage(command, "use --to without --end, as in: globalstate drain --to us-east; and --region only "
-                              "with --end");
-        return 2;
+        return gs_cli_usage(command, "use --to without --end, as in: globalstate drain --to us-east; and --region only "
+                                     "with --end");
     }
     if (name != NULL && !gs_region_name_valid(name, strlen(name))) {
-        gs_cli_usage(command, "--%s must be the name of a region, such as us-east", ends ? "region" : "to");
-        return 2;
+        return gs_cli_usage(command, "--%s must be the name of a region, such as us-east", ends ? "region" : "to");
     }
     if (!gs_connection_read_token(&shards)) {
         return 1;

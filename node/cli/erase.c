@@ -31,8 +31,7 @@ static void print_wait(struct gs_slice progress) {
 
 /* Reads the progress of the current shard, and adds its unsealed events to `*unsealed`. */
 static int read_progress(struct gs_cli_client *client, const char *path, uint64_t *unsealed) {
-    (void)gs_cli_send(client, "GET", NULL, "%s", path);
-    if (gs_cli_check(client) != 0) {
+    if (gs_cli_request(client, "GET", NULL, "%s", path) != 0) {
         return gs_cli_fail("erase", "the aggregate is erased, but its progress is unknown; repeat the command");
     }
     *unsealed += gs_show_number(client->json, "unsealedEvents");

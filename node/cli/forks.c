@@ -143,8 +143,7 @@ static int call(struct gs_shards *shards, const char *method, const char *path, 
     struct gs_cli_client client = {.shards = shards, .reports_body = true, .accepts_text = true};
     int status = gs_shards_select_one(shards);
     if (status == 0) {
-        (void)gs_cli_send(&client, method, body, "%s", path);
-        status = gs_cli_check(&client);
+        status = gs_cli_request(&client, method, body, "%s", path);
     }
     if (status == 0 && json) {
         gs_print("%.*s\n", (int)client.answer.body.length, (const char *)client.answer.body.bytes);

@@ -3,13 +3,13 @@
 #include "node/cli/command_line.h"
 #include "node/cli/options.h"
 
-#include "gossip/batch.h"
 #include "gossip/identity.h"
 #include "node/base/items.h"
 #include "node/cli/connection.h"
 #include "node/cli/request.h"
 #include "node/cli/shards.h"
 #include "node/cli/show.h"
+#include "node/core/state/cells.h"
 
 #include <globalstate/json.h>
 #include <globalstate/json_document.h>
@@ -67,13 +67,6 @@ static int call(const struct request *request, const struct gs_shards *shards) {
     return status;
 }
 
-/* Returns true for a text such as "player/ada". */
-static bool names_aggregate(const char *text) {
-    const char *slash = strchr(text, '/');
-    return slash != NULL && gs_id_valid(gs_slice_make(text, (size_t)(slash - text))) &&
-           gs_id_valid(gs_slice_make(slash + 1, strlen(slash + 1)));
-}
-
 int gs_cli_home(int argc, char **argv) {
     static const char synopsis[] = "TYPE/ID [--move REGION] [--url URL] [--token-file FILE] [--json]";
     struct request request = {0};
@@ -86,7 +79,8 @@ int gs_cli_home(int argc, char **argv) {
         {0},
     };
     const uint32_t words = gs_options_parse("home", synopsis, argc, argv, options, &request.aggregate, 1);
-    if (words != 1 || !names_aggregate(request.aggregate)) {
+    struct gs_slice type, id;
+    if (words != 1 || !gs_name_split(gs_characters_of(request.aggregate), &type, &id)) {
         return gs_cli_usage("home", "specify one aggregate, such as sword/excalibur");
     }
     if (request.move != NULL && !gs_region_name_valid(request.move, strlen(request.move))) {

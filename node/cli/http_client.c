@@ -79,9 +79,7 @@ void gs_http_client_free(struct gs_http_client *client) {
         return;
     }
     curl_slist_free_all(client->headers);
-    if (client->curl != NULL) {
-        curl_easy_cleanup(client->curl);
-    }
+    curl_easy_cleanup(client->curl);
     gs_buffer_close(&client->url);
     free(client);
 }
@@ -99,9 +97,7 @@ void gs_http_client_borrow_homes(struct gs_http_client *client) {
 }
 
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard) {
-    if (client != NULL) {
-        client->shard = shard;
-    }
+    client->shard = shard;
 }
 
 void gs_http_client_mark_lenient(struct gs_http_client *client, bool is_lenient) {

@@ -21,7 +21,7 @@ void gs_http_client_free(struct gs_http_client *client);
 void gs_http_client_limit(struct gs_http_client *client, uint32_t seconds);
 /* Ignores the proxy that the environment names. A client for a loopback URL always does. */
 void gs_http_client_bypass_proxy(struct gs_http_client *client);
-/* Sends the header `Shard` with all later requests, or no such header if `shard` is zeroed. `client` may be NULL. */
+/* Sends the header `Shard` with all later requests, or no such header if `shard` is zeroed. */
 void gs_http_client_name_shard(struct gs_http_client *client, struct gs_shard shard);
 /* Sends the header `Home: borrow` with all later requests. */
 void gs_http_client_borrow_homes(struct gs_http_client *client);

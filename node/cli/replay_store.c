@@ -27,21 +27,6 @@ static int count_record(void *context, uint64_t position, struct gs_slice record
     return 0;
 }
 
-/* The canonical form: what is kept of the one may be cleaned up, the other has not had the time. */
-static void encode(const struct gs_aggregate *aggregate, struct gs_buffer *out) {
-    out->length = 0;
-    gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, out);
-}
-
-static void hash_aggregate(crypto_generichash_state *hash, struct gs_slice type, struct gs_slice id, uint64_t version,
-                           const struct gs_buffer *bytes) {
-    crypto_generichash_update(hash, type.bytes, type.length);
-    crypto_generichash_update(hash, (const uint8_t *)"/", 1);
-    crypto_generichash_update(hash, id.bytes, id.length);
-    crypto_generichash_update(hash, (const uint8_t *)&version, sizeof version);
-    crypto_generichash_update(hash, bytes->bytes, bytes->length);
-}
-
 /* The sum of all aggregates' hashes does not depend on the order in which they are visited. */
 struct digest {
     uint64_t words[4];
@@ -54,9 +39,15 @@ static int add_to_digest(void *context, struct gs_slice type, struct gs_slice id
     struct digest *digest = context;
     crypto_generichash_state hash;
     uint64_t words[4];
-    encode(aggregate, &digest->bytes);
+    digest->bytes.length = 0;
+    /* The canonical form: what is kept of the one may be cleaned up, the other has not had the time. */
+    gs_aggregate_encode(aggregate, GS_ENCODE_CANONICAL, &digest->bytes);
     crypto_generichash_init(&hash, NULL, 0, sizeof words);
-    hash_aggregate(&hash, type, id, version, &digest->bytes);
+    crypto_generichash_update(&hash, type.bytes, type.length);
+    crypto_generichash_update(&hash, (const uint8_t *)"/", 1);
+    crypto_generichash_update(&hash, id.bytes, id.length);
+    crypto_generichash_update(&hash, (const uint8_t *)&version, sizeof version);
+    crypto_generichash_update(&hash, digest->bytes.bytes, digest->bytes.length);
     crypto_generichash_final(&hash, (uint8_t *)words, sizeof words);
     for (int i = 0; i < 4; i++) {
         digest->words[i] += words[i];
@@ -202,17 +193,10 @@ int gs_replay_store(const struct gs_replay_store *replay) {
     struct gs_key_pair keys;
     struct gs_problem problem = {0};
     uint64_t records = 0;
-    int status =
-        gs_trust_file_read(replay->trust_file, &trust, &problem) != 0 ? gs_cli_fail("replay", "%s", problem.detail) : 0;
-    if (status == 0 && gs_store_open_existing(replay->from, &from, &problem) != 0) {
-        status = gs_cli_fail("replay", "%s", problem.detail);
-    }
-    if (status == 0 && gs_store_open(replay->into, &to, &problem) != 0) {
-        status = gs_cli_fail("replay", "%s", problem.detail);
-    }
-    if (status == 0) {
-        status = copy_store(replay, from, to, &records);
-    }
+    const bool is_open = gs_trust_file_read(replay->trust_file, &trust, &problem) == 0 &&
+                         gs_store_open_existing(replay->from, &from, &problem) == 0 &&
+                         gs_store_open(replay->into, &to, &problem) == 0;
+    int status = is_open ? copy_store(replay, from, to, &records) : gs_cli_fail("replay", "%s", problem.detail);
     if (status == 0) { /* a core must be somebody: anybody of the trust file, it signs nothing here */
         memset(&keys, 0, sizeof keys);
         keys.public_key = trust.entries[0].key;

@@ -46,8 +46,9 @@ static int send_probe(struct gs_http_client *client, const char *path, struct pr
     return error;
 }
 
-static int read_sharding(struct gs_http_client *client, const char *url, uint32_t timeout_s,
-                         struct gs_sharding *ret_sharding, struct gs_problem *problem) {
+int gs_sharding_read(const char *url, const char *token, uint32_t timeout_s, struct gs_sharding *ret_sharding,
+                     struct gs_problem *problem) {
+    struct gs_http_client *client = gs_http_client_new(url, token);
     struct probe any;
     gs_http_client_limit(client, PROBE_S);
     int error = send_probe(client, "/health/live", &any, NULL);
@@ -57,7 +58,7 @@ static int read_sharding(struct gs_http_client *client, const char *url, uint32_
         error = send_probe(client, "/cluster", &any, problem);
     }
     if (error == 0 && any.is_unavailable) {
-        return gs_problem_set(problem, GS_ENOTFOUND, "", "%s responds, but no node behind it is available", url);
+        error = gs_problem_set(problem, GS_ENOTFOUND, "", "%s responds, but no node behind it is available", url);
     }
     struct gs_sharding sharding = {.count = any.count, .is_router = any.count > 0, .index = any.node.index};
     if (error == 0 && any.node.count > 1) {
@@ -70,13 +71,6 @@ static int read_sharding(struct gs_http_client *client, const char *url, uint32_
     if (error == 0) {
         *ret_sharding = sharding;
     }
-    return error;
-}
-
-int gs_sharding_read(const char *url, const char *token, uint32_t timeout_s, struct gs_sharding *ret_sharding,
-                     struct gs_problem *problem) {
-    struct gs_http_client *client = gs_http_client_new(url, token);
-    int error = read_sharding(client, url, timeout_s, ret_sharding, problem);
     gs_http_client_free(client);
     return error;
 }

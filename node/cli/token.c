@@ -146,10 +146,7 @@ static int mint(const struct wanted *wanted, const struct life *life) {
     } else {
         status = gs_cli_fail("token", "%s", problem.detail);
     }
-    if (secret.bytes != NULL) {
-        sodium_memzero(secret.bytes, secret.length);
-    }
-    gs_buffer_close(&secret);
+    gs_secret_close(&secret);
     gs_buffer_close(&token);
     return status;
 }

@@ -162,9 +162,7 @@ void gs_consequence_report_print(struct gs_consequence_report *report, bool foll
         gs_buffer_printf(&text, "The rollback affects %" PRIu64 " other players.\n", report->other_players);
     }
     gs_buffer_append(&text, report->caveat.bytes, report->caveat.length);
-    if (text.length > 0) {
-        gs_print_lines(stdout, gs_contents_of(&text));
-    }
+    gs_print_lines(stdout, gs_contents_of(&text));
     gs_buffer_close(&text);
 }
 

@@ -174,9 +174,7 @@ void gs_rollback_report_write_json(const struct gs_rollback_report *report, stru
 }
 
 static void print_differences(const struct gs_rollback_report *report) {
-    if (report->differences.length > 0) {
-        gs_print_lines(stdout, gs_contents_of(&report->differences));
-    }
+    gs_print_lines(stdout, gs_contents_of(&report->differences));
     if (report->omitted_differences > 0) {
         gs_print("%" PRIu64 " more differences are not shown; --dry-run --json lists all.\n",
                  report->omitted_differences);
@@ -201,9 +199,7 @@ void gs_rollback_report_print(struct gs_rollback_report *report, bool is_dry_run
         sorted[count++] = *(struct counter *)each;
     }
     qsort(sorted, count, sizeof *sorted, compare_counters);
-    if (report->notes.length > 0) {
-        gs_print_lines(stdout, gs_contents_of(&report->notes));
-    }
+    gs_print_lines(stdout, gs_contents_of(&report->notes));
     gs_print("%s %" PRIu64 " events on %" PRIu64 " aggregates; %" PRIu64 " were already canceled, %" PRIu64
              " cannot be canceled.\n",
              is_dry_run ? "Would cancel" : "Canceled", report->canceled, report->aggregates,
