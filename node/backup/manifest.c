@@ -1,5 +1,6 @@
 #include "node/backup/manifest.h"
 
+#include "node/backup/files.h"
 #include "node/base/system/file.h"
 
 #include <globalstate/json.h>
@@ -33,11 +34,6 @@ void gs_backup_add_finding(struct gs_backup *backup, const char *format, ...) {
         gs_buffer_text(&backup->named, line);
         gs_buffer_byte(&backup->named, '\n');
     }
-}
-
-static bool join(const char *folder, const char *name, char ret_path[PATH_MAX]) {
-    int length = snprintf(ret_path, PATH_MAX, "%s/%s", folder, name);
-    return length > 0 && length < PATH_MAX;
 }
 
 typedef void (*block_fn)(void *context, uint64_t number, const uint8_t hash[HASH_SIZE]);
@@ -83,7 +79,7 @@ static void write_hash(void *context, uint64_t number, const uint8_t hash[HASH_S
 static int write_file(struct writing *writing, const char *name) {
     char path[PATH_MAX];
     uint64_t bytes = 0;
-    int file = join(writing->folder, name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int file = gs_backup_path(writing->folder, name, path, NULL) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     gs_json_object(writing->out, NULL);
     gs_json_text(writing->out, "name", name);
     gs_json_array(writing->out, "blocks");
@@ -107,7 +103,7 @@ static int write_file(struct writing *writing, const char *name) {
 /* `below` is "" or the name of a folder within. */
 static int write_files(struct writing *writing, const char *below) {
     char path[PATH_MAX];
-    int error = join(writing->folder, below, path) ? 0 : GS_EIO;
+    int error = gs_backup_path(writing->folder, below, path, NULL) == 0 ? 0 : GS_EIO;
     DIR *files = error == 0 ? opendir(path) : NULL;
     struct dirent *entry;
     if (files == NULL) {
@@ -120,7 +116,7 @@ static int write_files(struct writing *writing, const char *below) {
             continue;
         }
         (void)snprintf(name, sizeof name, "%.300s%s%.300s", below, below[0] != '\0' ? "/" : "", entry->d_name);
-        if (!join(writing->folder, name, whole) || stat(whole, &status) != 0) {
+        if (gs_backup_path(writing->folder, name, whole, NULL) != 0 || stat(whole, &status) != 0) {
             error = gs_problem_set(writing->problem, GS_EIO, NULL, "%s: %s", name, strerror(errno));
         } else if (S_ISDIR(status.st_mode)) {
             error = below[0] == '\0' ? write_files(writing, name) : 0;
@@ -142,7 +138,7 @@ static void checksum_of(struct gs_slice value, char ret_text[2 * HASH_SIZE + 1])
 
 static int store_text(const char *folder, const struct gs_buffer *text, struct gs_problem *problem) {
     char path[PATH_MAX];
-    const int error = join(folder, manifest_name, path)
+    const int error = gs_backup_path(folder, manifest_name, path, NULL) == 0
                           ? gs_file_write(path, S_IRUSR | S_IWUSR, gs_slice_make(text->bytes, text->length), problem)
                           : GS_EIO;
     return error != 0 ? error : gs_file_sync(path, problem);
@@ -240,7 +236,7 @@ static void check_file(const char *folder, struct gs_slice entry, uint8_t *block
     read_text(entry, "name", name, sizeof name);
     gs_reader_init(&checking.blocks, blocks.bytes, blocks.length);
     checking.left = gs_value_kind(blocks) == GS_KIND_ARRAY ? gs_read_array(&checking.blocks, UINT32_MAX) : 0;
-    int file = is_plain(name) && join(folder, name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int file = is_plain(name) && gs_backup_path(folder, name, path, NULL) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (file < 0) {
         gs_backup_add_finding(backup, "%s cannot be read: %s", name, strerror(errno));
         return;
@@ -258,7 +254,7 @@ static void check_file(const char *folder, struct gs_slice entry, uint8_t *block
 static int load(const char *folder, struct gs_buffer *ret_value, struct gs_problem *problem) {
     char path[PATH_MAX];
     struct gs_buffer text = {0};
-    int file = join(folder, manifest_name, path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    int file = gs_backup_path(folder, manifest_name, path, NULL) == 0 ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     ssize_t count = file >= 0 ? 1 : -1;
     while (count > 0 && text.length < MANIFEST_BYTES_MAX) {
         uint8_t chunk[65536];

@@ -32,16 +32,6 @@ static int take_parts(struct gs_memory_data *data, uint64_t position, gs_store_p
     return error == 0 && !complete ? GS_EINVAL : error;
 }
 
-static void undo(struct gs_memory_data *data) {
-    gs_memory_kept_close(data);
-    gs_memory_index_close(data);
-    data->aggregates = (struct gs_table){0};
-    data->numbered = NULL;
-    data->origins = NULL;
-    data->aggregate_count = data->aggregate_capacity = 0;
-    data->origin_count = data->origin_capacity = 0;
-}
-
 int gs_memory_install(struct gs_store *store, const struct gs_base *base, gs_store_part_fn next, void *context) {
     struct gs_memory_data *data = ((struct gs_memory_store *)store)->data;
     struct gs_base copy = {0};
@@ -63,7 +53,8 @@ int gs_memory_install(struct gs_store *store, const struct gs_base *base, gs_sto
         data->chain.heads = heads;
         store->stored = store->projected = base->position;
     } else {
-        undo(data);
+        gs_memory_kept_close(data);
+        gs_memory_index_close(data);
         gs_base_close(&copy);
         gs_base_close(&shown);
         gs_vector_close(&heads);

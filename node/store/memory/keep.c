@@ -96,7 +96,7 @@ int gs_memory_keep(struct gs_store *store, const struct gs_keep *keep) {
         renew_marks(data, &keep->renewed[i]);
     }
     pthread_mutex_unlock(&data->lock);
-    return error != 0 ? GS_ESTORE : 0;
+    return error;
 }
 
 const struct gs_keep_state *gs_memory_state(const struct gs_memory_data *data, struct gs_slice type, struct gs_slice id,

@@ -114,11 +114,6 @@ static void forget_after(struct gs_memory_data *memory, uint64_t after) {
     }
     memory->indexed = 0;
     gs_memory_index_close(memory);
-    memory->aggregates = (struct gs_table){0};
-    memory->numbered = NULL;
-    memory->origins = NULL;
-    memory->aggregate_count = memory->aggregate_capacity = 0;
-    memory->origin_count = memory->origin_capacity = 0;
     gs_memory_kept_close(memory);
 }
 

@@ -1,4 +1,5 @@
 /* Writes the narrow rows of events, and the labels that they refer to (README.md). */
+#include "node/base/items.h"
 #include "node/store/postgres/compact/event_template.h"
 #include "node/store/postgres/compact/phrases.h"
 #include "node/store/postgres/copy.h"
@@ -75,10 +76,6 @@ static int begin(struct gs_pg_projector *projector) {
     return error;
 }
 
-static struct gs_slice slice_of(const struct gs_buffer *buffer) {
-    return gs_slice_make(buffer->bytes, buffer->length);
-}
-
 /* Counts a use of the template in `labels->key`, and returns whether enough aggregates have used it. */
 static bool is_common(struct gs_pg_labels *labels, uint64_t aggregate) {
     uint64_t hash = 0;
@@ -119,7 +116,7 @@ static uint64_t find_label(struct gs_pg_labels *labels, const struct gs_pg_event
     gs_buffer_append(key, prefix, sizeof prefix);
     gs_buffer_append(key, name.bytes, name.length);
     gs_buffer_append(key, labels->template.pattern.bytes, kind == TEMPLATE ? labels->template.pattern.length : 0);
-    struct label *label = (struct label *)gs_table_find(&labels->table, slice_of(key));
+    struct label *label = (struct label *)gs_table_find(&labels->table, gs_contents_of(key));
     if (label != NULL || (kind == TEMPLATE && !is_common(labels, event->aggregate))) {
         return label != NULL ? label->number : 0;
     }
@@ -225,7 +222,8 @@ static void put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     }
     gs_pg_replace_nul_escapes(json);
     const uint64_t actor = find_label(labels, event, ACTOR);
-    if (gs_event_template_split(&labels->template, slice_of(json), event->event->changes[event->change].aggregate_id)) {
+    if (gs_event_template_split(&labels->template, gs_contents_of(json),
+                                event->event->changes[event->change].aggregate_id)) {
         shape = find_label(labels, event, TEMPLATE);
     }
     const bool is_whole = shape == 0;
@@ -239,7 +237,7 @@ static void put(struct gs_pg_slice *slice, const struct gs_pg_event *event) {
     if (is_whole) {
         gs_pg_pack_phrases(json);
         gs_pg_put_null(row);
-        gs_pg_put_bytes(row, slice_of(json));
+        gs_pg_put_bytes(row, gs_contents_of(json));
     } else {
         put_arguments(row, &labels->text, &labels->template);
     }
