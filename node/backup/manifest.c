@@ -44,9 +44,8 @@ static int hash_file(int file, uint8_t *block, block_fn each, void *context, uin
     for (uint64_t number = 0;; number++) {
         size_t length = 0;
         ssize_t count = 1;
-        while (length < GS_MANIFEST_BLOCK && count > 0) {
+        while (length < GS_MANIFEST_BLOCK && (count > 0 || (count < 0 && errno == EINTR))) {
             count = read(file, block + length, GS_MANIFEST_BLOCK - length);
-            count = count < 0 && errno == EINTR ? 1 : count;
             length += count > 0 ? (size_t)count : 0;
         }
         if (count < 0) {
