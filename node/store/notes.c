@@ -124,34 +124,6 @@ bool gs_notes_lacks_checksum(const char *directory, const char *name) {
     return error == 0 && !has_checksum;
 }
 
-struct walk {
-    const char *directory;
-    gs_notes_fn visit;
-    void *context;
-    struct gs_problem *problem;
-};
-
-static int visit_file(void *context, const char *name) {
-    const struct walk *walk = context;
-    struct gs_buffer bytes = {0};
-    int error = gs_notes_read(walk->directory, name, &bytes);
-    if (error == 0) {
-        error = walk->visit(walk->context, name, gs_slice_make(bytes.bytes, bytes.length));
-    } else if (error == GS_ENOTFOUND) { /* a running node has just removed it */
-        error = 0;
-    } else {
-        gs_problem_set(walk->problem, error, NULL, "%s/%s%s: %s", walk->directory, name, suffix,
-                       gs_error_message(error));
-    }
-    gs_buffer_close(&bytes);
-    return error;
-}
-
-int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem) {
-    struct walk walk = {.directory = directory, .visit = visit, .context = context, .problem = problem};
-    return gs_notes_list(directory, visit_file, &walk, problem);
-}
-
 int gs_notes_list(const char *directory, int (*visit)(void *context, const char *name), void *context,
                   struct gs_problem *problem) {
     if (mkdir(directory, 0700) != 0 && errno != EEXIST) {

@@ -23,10 +23,8 @@ typedef int (*gs_notes_fn)(void *context, const char *name, struct gs_slice byte
 bool gs_notes_name_valid(const char *name);
 /* The SHA-256 of the name, a zero byte and the bytes, which a migration can also compute in SQL. */
 void gs_notes_checksum(const char *name, struct gs_slice bytes, uint8_t ret_checksum[GS_NOTES_CHECKSUM_SIZE]);
-/* Walks all notes, in no particular order; makes the directory if it is absent. Files with other names are not notes.
- * 0, the visitor's result, or GS_EIO, GS_ECORRUPT or GS_ETOOBIG with a line in `problem`. */
-int gs_notes_visit(const char *directory, gs_notes_fn visit, void *context, struct gs_problem *problem);
-/* The same for the names alone. */
+/* Visits the names of all notes, in no particular order, and creates the directory if it is absent. Files with other
+ * names are not notes. Returns 0, the visitor's result, or GS_EIO or GS_ETOOBIG with a line in `problem`. */
 int gs_notes_list(const char *directory, int (*visit)(void *context, const char *name), void *context,
                   struct gs_problem *problem);
 /* Appends one note, and nothing after an error. Returns 0, GS_ENOTFOUND, GS_EIO, GS_ECORRUPT (its checksum does not

@@ -23,10 +23,12 @@ static int make_directory(void **state) {
     return 0;
 }
 
-static int count_one(void *context, const char *name, struct gs_slice bytes) {
+static int count_one(void *context, const char *name) {
     uint32_t *count = context;
-    (void)bytes;
+    struct gs_buffer bytes = {0};
     assert_true(gs_notes_name_valid(name));
+    assert_int_equal(gs_notes_read(notes, name, &bytes), 0);
+    gs_buffer_close(&bytes);
     ++*count;
     return 0;
 }
@@ -34,20 +36,17 @@ static int count_one(void *context, const char *name, struct gs_slice bytes) {
 static uint32_t count_notes(void) {
     uint32_t count = 0;
     struct gs_problem problem = {0};
-    assert_int_equal(gs_notes_visit(notes, count_one, &count, &problem), 0);
+    assert_int_equal(gs_notes_list(notes, count_one, &count, &problem), 0);
     return count;
 }
 
-static int take_one(void *context, const char *name, struct gs_slice bytes) {
-    (void)name;
-    gs_buffer_append(context, bytes.bytes, bytes.length);
-    return 0;
+static int take_one(void *context, const char *name) {
+    return gs_notes_read(notes, name, context);
 }
 
-static int stop(void *context, const char *name, struct gs_slice bytes) {
+static int stop(void *context, const char *name) {
     (void)context;
     (void)name;
-    (void)bytes;
     return 42;
 }
 
@@ -63,7 +62,7 @@ static void test_a_note_is_kept_replaced_and_forgotten(void **state) {
     assert_int_equal(gs_notes_put(notes, "self", text("first")), 0);
     assert_int_equal(gs_notes_put(notes, "self", text("second, longer")), 0);
     assert_int_equal(count_notes(), 1);
-    assert_int_equal(gs_notes_visit(notes, take_one, &found, &problem), 0);
+    assert_int_equal(gs_notes_list(notes, take_one, &found, &problem), 0);
     assert_int_equal(found.length, strlen("second, longer"));
     assert_memory_equal(found.bytes, "second, longer", found.length);
     found.length = 0;
@@ -71,7 +70,7 @@ static void test_a_note_is_kept_replaced_and_forgotten(void **state) {
     assert_int_equal(found.length, strlen("second, longer"));
     assert_int_equal(gs_notes_read(notes, "other", &found), GS_ENOTFOUND);
     assert_int_equal(gs_notes_read(notes, "../self", &found), GS_EINVAL);
-    assert_int_equal(gs_notes_visit(notes, stop, NULL, &problem), 42);
+    assert_int_equal(gs_notes_list(notes, stop, NULL, &problem), 42);
     assert_int_equal(gs_notes_remove(notes, "self"), 0);
     assert_int_equal(gs_notes_remove(notes, "self"), 0);
     assert_int_equal(count_notes(), 0);
@@ -149,7 +148,7 @@ static void test_a_directory_that_cannot_be(void **state) {
     struct gs_problem problem = {0};
     uint32_t count = 0;
     (void)state;
-    assert_int_equal(gs_notes_visit("/dev/null/notes", count_one, &count, &problem), GS_EIO);
+    assert_int_equal(gs_notes_list("/dev/null/notes", count_one, &count, &problem), GS_EIO);
     assert_non_null(strstr(problem.detail, "/dev/null/notes"));
     assert_int_equal(gs_notes_put("/dev/null/notes", "self", text("x")), GS_EIO);
     assert_int_equal(gs_notes_remove("/dev/null/notes", "self"), GS_EIO);

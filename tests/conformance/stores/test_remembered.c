@@ -118,7 +118,7 @@ static void store_all(struct scene *scene, bool keep) {
         assert_int_equal(methods->keep(scene->store->store, scene->core.keeps[i]), 0);
     }
     struct gs_problem problem = {0}; /* makes the directory */
-    assert_int_equal(gs_notes_visit(scene->notes, NULL, NULL, &problem), 0);
+    assert_int_equal(gs_notes_list(scene->notes, NULL, NULL, &problem), 0);
     for (uint32_t i = 0; i < CORE_NOTES_MAX; i++) {
         struct gs_buffer copy = {0};
         if (notes[i].name[0] == '\0') {
@@ -139,10 +139,26 @@ static void store_all(struct scene *scene, bool keep) {
     }
 }
 
+struct file_walk {
+    const char *directory;
+    gs_notes_fn visit;
+    void *context;
+};
+
+static int visit_file(void *context, const char *name) {
+    const struct file_walk *walk = context;
+    struct gs_buffer bytes = {0};
+    assert_int_equal(gs_notes_read(walk->directory, name, &bytes), 0);
+    const int error = walk->visit(walk->context, name, gs_slice_make(bytes.bytes, bytes.length));
+    gs_buffer_close(&bytes);
+    return error;
+}
+
 static int visit_notes(void *context, gs_notes_fn visit, void *visit_context, struct gs_problem *problem) {
     struct scene *scene = context;
     const struct gs_note_place place = {.store = scene->store->store, .directory = scene->notes};
-    const int error = gs_notes_visit(scene->notes, visit, visit_context, problem);
+    struct file_walk walk = {.directory = scene->notes, .visit = visit, .context = visit_context};
+    const int error = gs_notes_list(scene->notes, visit_file, &walk, problem);
     return error != 0 ? error : gs_book_keeper_visit(scene->books, &place, visit, visit_context, problem);
 }
 
