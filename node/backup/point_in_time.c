@@ -34,18 +34,15 @@ static bool is_retained(const struct walk *walk, const struct gs_batch_head *hea
 
 static int visit_record(void *context, uint64_t position, struct gs_slice bytes) {
     struct walk *walk = context;
-    struct gs_record record;
     struct gs_batch_head head;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
-    if (error != 0) {
+    if (gs_record_parse_head(bytes, NULL, &head) != 0) {
         return GS_ECORRUPT;
     }
     const struct gs_head end = {.origin = head.origin, .seq = gs_batch_last_seq(&head), .hash = head.hash};
     const bool stays = position <= walk->base || is_retained(walk, &head);
     walk->last_ms = gs_hlc_ms(head.clock_last) > walk->last_ms ? gs_hlc_ms(head.clock_last) : walk->last_ms;
     walk->dropped += stays ? 0 : 1;
-    error = walk->visit != NULL ? walk->visit(walk->context, bytes, &end) : 0;
+    const int error = walk->visit != NULL ? walk->visit(walk->context, bytes, &end) : 0;
     if (error != 0 || !stays || position <= walk->base) {
         return error;
     }

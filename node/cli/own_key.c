@@ -86,10 +86,8 @@ int gs_own_key_read(struct gs_own_key *key, struct gs_problem *problem) {
 }
 
 static int judge_author(void *trust, const struct gs_stored_row *row) {
-    struct gs_record record;
     struct gs_batch_head head;
-    if (!row->intact || gs_record_parse(row->record, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+    if (!row->intact || gs_record_parse_head(row->record, NULL, &head) != 0) {
         return UNKNOWN;
     }
     return gs_trust_find_origin(trust, &head.origin, &head.incarnation) != NULL ? TRUSTED : FOREIGN;

@@ -57,10 +57,7 @@ static void forget(struct gs_past_record *record) {
 
 static int decode(struct gs_past_record *record) {
     struct gs_record parts;
-    int error = gs_record_parse(gs_slice_make(record->bytes.bytes, record->bytes.length), &parts);
-    if (error == 0) {
-        error = gs_batch_parse_head(parts.batch.bytes, parts.batch.length, &record->head);
-    }
+    int error = gs_record_parse_head(gs_slice_make(record->bytes.bytes, record->bytes.length), &parts, &record->head);
     if (error == 0) {
         error = gs_batch_decode(&record->head, &record->arena, &record->events);
     }

@@ -28,11 +28,9 @@ static struct gs_salvage_loss *loss_of(struct gs_salvage *salvage, const gs_orig
 
 /* A sound record names its origin's incarnation, and so its key and region. */
 static void note_region(struct look *look, const struct gs_stored_row *row) {
-    struct gs_record record;
     struct gs_batch_head head;
     struct gs_salvage_loss *loss = loss_of(look->salvage, &row->origin);
-    if (loss->region[0] != '\0' || gs_record_parse(row->record, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+    if (loss->region[0] != '\0' || gs_record_parse_head(row->record, NULL, &head) != 0) {
         return;
     }
     loss->is_named = loss->is_named || gs_origin_equal(&head.origin, &row->origin);

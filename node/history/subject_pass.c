@@ -69,10 +69,8 @@ struct wanted_hash {
 
 static int take_hash(void *context, const struct gs_stored_row *row) {
     const struct wanted_hash *wanted = context;
-    struct gs_record record;
     struct gs_batch_head head;
-    if (row->position == wanted->position && row->intact && gs_record_parse(row->record, &record) == 0 &&
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
+    if (row->position == wanted->position && row->intact && gs_record_parse_head(row->record, NULL, &head) == 0) {
         *wanted->hash = head.hash;
     }
     return 0;

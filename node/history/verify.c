@@ -546,9 +546,7 @@ static struct gs_slice copy_to_window(struct run *run, const struct gs_buffer *b
 }
 
 static int decode(struct run *run, uint64_t position, struct record *record) {
-    int error = gs_record_parse(copy_to_window(run, &run->record), &record->parts);
-    error =
-        error != 0 ? error : gs_batch_parse_head(record->parts.batch.bytes, record->parts.batch.length, &record->head);
+    int error = gs_record_parse_head(copy_to_window(run, &run->record), &record->parts, &record->head);
     error = error != 0 ? error : gs_batch_decode(&record->head, &run->arena, &record->events);
     for (uint32_t i = 0; error == 0 && i < record->head.count; i++) {
         for (uint32_t j = 0; j < record->events[i].change_count; j++) {

@@ -32,11 +32,9 @@ static struct sorting make_sorting(struct gs_old_requests *requests, const struc
 /* The clock tells the event from one of another history with the same origin and number. */
 static int find_event(struct gs_store *store, const struct gs_idempotency_entry *entry) {
     struct gs_buffer bytes = {0};
-    struct gs_record record;
     struct gs_batch_head head = {.count = 0};
     int error = store->methods->read_event(store, &entry->origin, entry->seq, &bytes);
-    error = error != 0 ? error : gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    error = error != 0 ? error : gs_record_parse_head(gs_slice_make(bytes.bytes, bytes.length), NULL, &head);
     error = error == 0 && (entry->clock < head.clock_first || entry->clock > head.clock_last) ? GS_ENOTFOUND : error;
     gs_buffer_close(&bytes);
     return error;

@@ -12,13 +12,11 @@ struct census {
 
 static int add_record(void *context, uint64_t position, struct gs_slice bytes) {
     struct census *census = context;
-    struct gs_record record;
     struct gs_batch_head head;
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
     (void)position;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    int error = gs_record_parse_head(bytes, NULL, &head);
     error = error != 0 ? error : gs_batch_decode(&head, &arena, &events);
     for (uint32_t i = 0; error == 0 && i < head.count; i++) {
         for (uint32_t j = 0; j < events[i].change_count; j++) {

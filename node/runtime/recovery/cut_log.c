@@ -202,10 +202,8 @@ static int on_remaining_record(void *context, uint64_t position, struct gs_slice
     struct remainder *remainder = context;
     const gs_origin *origin = &remainder->cutting.walk.cut.origin;
     const uint64_t gone = gs_vector_seq(remainder->gone, origin);
-    struct gs_record record;
     struct gs_batch_head head;
-    int error = gs_record_parse(bytes, &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
+    int error = gs_record_parse_head(bytes, NULL, &head);
     const bool remains = error == 0 && gs_origin_equal(&head.origin, origin) && (gone == 0 || head.first_seq < gone);
     return remains ? on_record(&remainder->cutting, position, bytes) : error;
 }

@@ -43,11 +43,9 @@ void gs_evacuator_free(struct gs_evacuator *evacuator) {
 /* GS_ECHAIN if the log has another batch at the peer's head. */
 static int check_head(struct gs_store *store, const struct gs_head *theirs) {
     struct gs_buffer bytes = {0};
-    struct gs_record record;
     struct gs_batch_head ours;
     int error = store->methods->read_event(store, &theirs->origin, theirs->seq, &bytes);
-    error = error != 0 ? error : gs_record_parse(gs_slice_make(bytes.bytes, bytes.length), &record);
-    error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &ours);
+    error = error != 0 ? error : gs_record_parse_head(gs_slice_make(bytes.bytes, bytes.length), NULL, &ours);
     if (error == 0 && memcmp(&ours.hash, &theirs->hash, sizeof ours.hash) != 0) {
         error = GS_ECHAIN;
     }

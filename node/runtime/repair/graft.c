@@ -45,11 +45,6 @@ void gs_graft_free(struct gs_graft *graft) {
     }
 }
 
-static int parse(struct gs_slice bytes, struct gs_record *ret_record, struct gs_batch_head *ret_head) {
-    const int error = gs_record_parse(bytes, ret_record);
-    return error != 0 ? error : gs_batch_parse_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
-}
-
 static int advance(struct gs_graft *graft, const struct gs_batch_head *head) {
     return gs_vector_set(&graft->heads,
                          &(struct gs_head){.origin = head->origin, .seq = gs_batch_last_seq(head), .hash = head->hash});
@@ -59,7 +54,7 @@ static int on_stored_record(void *context, uint64_t position, struct gs_slice by
     struct gs_record record;
     struct gs_batch_head head;
     ((struct gs_graft *)context)->position = position;
-    const int error = parse(bytes, &record, &head);
+    const int error = gs_record_parse_head(bytes, &record, &head);
     return error != 0 ? error : advance(context, &head);
 }
 
@@ -148,7 +143,7 @@ static int take(struct gs_graft *graft, const struct gs_trust *trust, struct gs_
     struct gs_batch_head head;
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    int error = parse(bytes, &record, &head);
+    int error = gs_record_parse_head(bytes, &record, &head);
     if (error != 0 || !is_next(graft, &head)) {
         return error;
     }

@@ -177,11 +177,9 @@ static int write_rows(struct gs_store *store, void *context) {
 
 /* record 17: eu-west, events 100 to 120 */
 static void report(struct gs_healer *healer, uint32_t index) {
-    struct gs_record record;
     struct gs_batch_head head;
     char text[200];
-    if (gs_record_parse(healer->records[index], &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+    if (gs_record_parse_head(healer->records[index], NULL, &head) != 0) {
         return;
     }
     const struct gs_trust_entry *entry = gs_trust_find_origin(&healer->trust, &head.origin, &head.incarnation);

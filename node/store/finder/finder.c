@@ -312,10 +312,7 @@ static int sight_events(struct gs_finder *finder, const struct gs_event *events,
 }
 
 static int read_head(struct gs_slice bytes, struct gs_batch_head *ret_head) {
-    struct gs_record record;
-    int error = gs_record_parse(bytes, &record);
-    error = error == 0 ? gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) : error;
-    return error == 0 ? 0 : GS_ECORRUPT;
+    return gs_record_parse_head(bytes, NULL, ret_head) == 0 ? 0 : GS_ECORRUPT;
 }
 
 static int note_record(struct gs_finder *finder, uint64_t position, struct gs_slice bytes) {

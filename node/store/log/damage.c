@@ -80,10 +80,7 @@ static bool is_signed(const struct gs_damage *damage, const struct gs_batch_head
 
 static int parse(const struct gs_damage *damage, struct gs_slice bytes, struct gs_record *ret_record,
                  struct gs_batch_head *ret_head) {
-    int error = gs_record_parse(bytes, ret_record);
-    if (error == 0) {
-        error = gs_batch_parse_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
-    }
+    int error = gs_record_parse_head(bytes, ret_record, ret_head);
     return error == 0 && memcmp(&ret_head->cluster, &damage->cluster, sizeof damage->cluster) != 0 ? GS_ECLUSTER
                                                                                                    : error;
 }

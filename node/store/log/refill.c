@@ -20,11 +20,7 @@ static int check(const struct gs_damage *damage, const struct gs_damage_gap *gap
                  struct gs_head *ret_head) {
     struct gs_record record;
     struct gs_batch_head head;
-    int error = gs_record_parse(bytes, &record);
-    if (error == 0) {
-        error = gs_batch_parse_head(record.batch.bytes, record.batch.length, &head);
-    }
-    if (error != 0) {
+    if (gs_record_parse_head(bytes, &record, &head) != 0) {
         return GS_EFORMAT;
     }
     const struct gs_trust_entry *entry = gs_trust_find_origin(damage->trust, &head.origin, &head.incarnation);
@@ -36,7 +32,7 @@ static int check(const struct gs_damage *damage, const struct gs_damage_gap *gap
     }
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
-    error = gs_batch_verify(&head, &entry->key);
+    int error = gs_batch_verify(&head, &entry->key);
     if (error == 0) {
         error = gs_batch_decode(&head, &arena, &events);
     }

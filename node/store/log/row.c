@@ -15,11 +15,9 @@ void gs_log_row_checksum(const struct gs_log_row *row, uint8_t ret_checksum[GS_L
 }
 
 int gs_log_row_head(const struct gs_log_row *row, struct gs_head *ret_head) {
-    struct gs_record record;
     struct gs_batch_head batch;
-    if (gs_record_parse(row->record, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &batch) != 0 ||
-        !gs_origin_equal(&batch.origin, &row->origin) || gs_batch_last_seq(&batch) != row->last_seq) {
+    if (gs_record_parse_head(row->record, NULL, &batch) != 0 || !gs_origin_equal(&batch.origin, &row->origin) ||
+        gs_batch_last_seq(&batch) != row->last_seq) {
         return GS_ECORRUPT;
     }
     *ret_head = (struct gs_head){.origin = row->origin, .seq = row->last_seq, .hash = batch.hash};
@@ -27,10 +25,8 @@ int gs_log_row_head(const struct gs_log_row *row, struct gs_head *ret_head) {
 }
 
 int gs_log_row_of(uint64_t position, struct gs_slice bytes, struct gs_log_row *ret_row) {
-    struct gs_record record;
     struct gs_batch_head head;
-    if (gs_record_parse(bytes, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0) {
+    if (gs_record_parse_head(bytes, NULL, &head) != 0) {
         return GS_EFORMAT;
     }
     *ret_row = (struct gs_log_row){.position = position,

@@ -235,10 +235,8 @@ static void put_record(struct coder *coder, const struct gs_log_row *row) {
     struct gs_record record;
     struct gs_batch_head head;
     put_position(coder, row->position);
-    if (gs_record_parse(row->record, &record) != 0 ||
-        gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) != 0 ||
-        !gs_origin_equal(&head.origin, &row->origin) || head.first_seq != row->first_seq ||
-        gs_batch_last_seq(&head) != row->last_seq) {
+    if (gs_record_parse_head(row->record, &record, &head) != 0 || !gs_origin_equal(&head.origin, &row->origin) ||
+        head.first_seq != row->first_seq || gs_batch_last_seq(&head) != row->last_seq) {
         put(coder, VERBATIM);
         put(coder, row->first_seq);
         put(coder, row->last_seq);

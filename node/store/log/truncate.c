@@ -161,7 +161,6 @@ static int pass(struct step *step, uint64_t position, const struct gs_batch_head
 
 static int visit(void *context, uint64_t position, struct gs_slice bytes) {
     struct step *step = context;
-    struct gs_record record;
     struct gs_batch_head head;
     struct gs_arena arena = {0};
     struct gs_event *events = NULL;
@@ -169,8 +168,7 @@ static int visit(void *context, uint64_t position, struct gs_slice bytes) {
         step->more = true;
         return ENOUGH;
     }
-    int error = gs_record_parse(bytes, &record);
-    error = error == 0 ? gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) : error;
+    int error = gs_record_parse_head(bytes, NULL, &head);
     if (error == 0 && !may_pass(step, position, &head)) {
         return ENOUGH;
     }

@@ -121,10 +121,8 @@ static int load_heads(struct gs_memory_data *memory) {
     gs_vector_copy(&memory->chain.heads, &memory->base.heads);
     int error = 0;
     for (size_t i = memory->base.position; error == 0 && i < memory->count; i++) {
-        struct gs_record record;
         struct gs_batch_head batch;
-        error = gs_record_parse(gs_slice_make(memory->rows[i].bytes, memory->rows[i].length), &record);
-        error = error != 0 ? error : gs_batch_parse_head(record.batch.bytes, record.batch.length, &batch);
+        error = gs_record_parse_head(gs_slice_make(memory->rows[i].bytes, memory->rows[i].length), NULL, &batch);
         struct gs_head head = {.origin = batch.origin, .seq = gs_batch_last_seq(&batch), .hash = batch.hash};
         error = error != 0 ? error : gs_vector_set(&memory->chain.heads, &head);
     }
