@@ -67,19 +67,17 @@ static bool stand_at_point(const struct gs_record *a, const struct gs_record *b)
            memcmp(first.prev_hash.bytes, second.prev_hash.bytes, GS_HASH_SIZE) == 0;
 }
 
-int gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record,
-                   struct gs_update *update) {
+void gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record,
+                    struct gs_update *update) {
     if (origin->forked || gs_decision_expects(core, origin, record)) {
-        return 0;
+        return;
     }
     gs_forks_write_bare(record, &origin->evidence);
     gs_forks_freeze(core, origin);
-    if (update == NULL) {
-        return 0;
+    if (update != NULL) {
+        gs_causal_clear(core, origin);
+        gs_forks_read(core, update);
     }
-    gs_causal_clear(core, origin);
-    gs_forks_read(core, update);
-    return 0;
 }
 
 /* The seq before the batch of ours that the evidence contradicts. */

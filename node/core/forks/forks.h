@@ -16,8 +16,8 @@ struct gs_update;
 /* Handles a verified log record that contradicts the applied history of its origin. If the fork is new, it stops
  * accepting the origin's batches, and reads the conflicting local batch to prove the fork. If `update` is NULL, that
  * read happens later, and the caller must drop the origin's batches that wait to be applied. */
-int gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record,
-                   struct gs_update *update);
+void gs_forks_found(struct gs_core *core, struct gs_origin_state *origin, const struct gs_record *record,
+                    struct gs_update *update);
 /* Starts reading this node's conflicting batch from the log, in order to prove a detected fork. It handles one fork at
  * a time, and can read only batches that are already stored. */
 void gs_forks_read(struct gs_core *core, struct gs_update *update);

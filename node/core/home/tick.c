@@ -1,5 +1,6 @@
 /* The periodic work for homes: declares the next step of each type (agree.c), and ends the homes of deleted
  * aggregates (ended.c). */
+#include "node/base/items.h"
 #include "node/core/home/home.h"
 #include "node/core/home/private.h"
 #include "node/core/origins/stable.h"
@@ -12,12 +13,9 @@
 #include "node/core/write/write.h"
 #include "node/core/write/writers.h"
 
-#include <string.h>
-
 enum { CHECK_MS = 500 /* the interval of checks for changes in trust and membership */ };
 
 static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_step_taken taken) {
-    static const char event_type[] = "gs.homes.step";
     struct gs_buffer value = {0};
     char key[GS_MEMBER_ID_SIZE];
     const struct gs_slice path = gs_member_id(&core->config.keys.public_key, key);
@@ -26,16 +24,8 @@ static int declare(struct gs_core *core, struct gs_slice type, struct gs_home_st
     gs_write_uint(&value, taken.step);
     const struct gs_op op = {
         .kind = GS_OP_SET, .path = {.depth = 1, .names = &path}, .value = gs_slice_make(value.bytes, value.length)};
-    const struct gs_write_change change = {.aggregate_type = gs_slice_make(GS_HOMES_TYPE, strlen(GS_HOMES_TYPE)),
-                                           .aggregate_id = type,
-                                           .kind = GS_WRITE_OPS,
-                                           .ops = &op,
-                                           .op_count = 1};
-    const struct gs_write write = {.event_type = gs_slice_make(event_type, sizeof event_type - 1),
-                                   .internal = true,
-                                   .change_count = 1,
-                                   .changes = &change};
-    int error = gs_write_own(core, &write);
+    int error =
+        gs_write_own_ops(core, "gs.homes.step", (struct gs_slice){0}, gs_characters_of(GS_HOMES_TYPE), type, &op, 1);
     gs_buffer_close(&value);
     return error;
 }

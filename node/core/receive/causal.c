@@ -146,8 +146,6 @@ void gs_causal_clear(struct gs_core *core, struct gs_origin_state *origin) {
 
 bool gs_causal_peek(const struct gs_core *core, const struct gs_origin_state *origin, struct gs_batch_head *ret_head) {
     const struct gs_waiting *first = origin->waiting;
-    struct gs_record record;
     return first != NULL && first->first_seq <= gs_vector_seq(&core->origins.applied, &origin->origin) + 1 &&
-           gs_record_parse(gs_slice_make(first->record, first->length), &record) == 0 &&
-           gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) == 0;
+           gs_record_parse_head(gs_slice_make(first->record, first->length), NULL, ret_head) == 0;
 }

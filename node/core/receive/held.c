@@ -177,10 +177,8 @@ void gs_held_remove(struct gs_core *core, struct gs_held **link) {
     gs_update_note(&core->later, name, &nothing);
 }
 
-bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head) {
-    struct gs_record record;
-    return gs_record_parse(encoded, &record) == 0 &&
-           gs_batch_parse_head(record.batch.bytes, record.batch.length, ret_head) == 0;
+bool gs_held_read_head(const struct gs_held *held, struct gs_batch_head *ret_head) {
+    return gs_record_parse_head(gs_slice_make(held->record, held->length), NULL, ret_head) == 0;
 }
 
 /* A held batch of an earlier run. Whether it still is in the way is seen after the log was recovered. */
@@ -200,7 +198,7 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     /* The program that could not read a batch may have been older than this one. */
     const bool is_usable = gs_reader_finish(&reader) == 0 && version == NOTE_VERSION && reason < 0 &&
                            reason >= INT16_MIN && !gs_held_is_unreadable((int)reason) &&
-                           gs_held_read_head(encoded, &head) && core->stats.held < GS_CORE_HELD_MAX;
+                           gs_record_parse_head(encoded, NULL, &head) == 0 && core->stats.held < GS_CORE_HELD_MAX;
     int error = is_usable ? gs_registry_resolve(core, &head, &origin) : GS_EFORMAT;
     error = error != 0 ? error : gs_batch_verify(&head, &origin->key);
     if (error != 0) { /* Whoever has the batch sends it again. No erasure would reach a note that stayed. */
@@ -217,8 +215,7 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
 
 static bool has_ended(const struct gs_core *core, const struct gs_held *held) {
     struct gs_batch_head head;
-    return gs_held_read_head(gs_slice_make(held->record, held->length), &head) &&
-           gs_closing_takes(core, &head) == GS_EENDED;
+    return gs_held_read_head(held, &head) && gs_closing_takes(core, &head) == GS_EENDED;
 }
 
 void gs_held_revalidate(struct gs_core *core) {
@@ -231,8 +228,7 @@ void gs_held_revalidate(struct gs_core *core) {
  * skip its origin if it stayed in quarantine. */
 static bool is_premature_closing(const struct gs_core *core, const struct gs_held *held) {
     struct gs_batch_head head;
-    return held->reason == GS_ECLOSING && gs_held_read_head(gs_slice_make(held->record, held->length), &head) &&
-           !gs_causal_ready(core, &head);
+    return held->reason == GS_ECLOSING && gs_held_read_head(held, &head) && !gs_causal_ready(core, &head);
 }
 
 void gs_held_start(struct gs_core *core) {

@@ -40,8 +40,8 @@ bool gs_held_is_next(const struct gs_core *core, const struct gs_held *held);
 void gs_held_remove(struct gs_core *core, struct gs_held **link);
 /* Removes erased data (state/strip.h) from all quarantined batches and from their notes. */
 void gs_held_strip(struct gs_core *core);
-/* Parses the batch head of an encoded record. False if the record is malformed. */
-bool gs_held_read_head(struct gs_slice encoded, struct gs_batch_head *ret_head);
+/* Parses the batch head of a quarantined record. False if the record is malformed. */
+bool gs_held_read_head(const struct gs_held *held, struct gs_batch_head *ret_head);
 /* Retries the quarantined batches that may have become valid, or that an operator has released. Discards obsolete
  * batches, such as those that are already applied. */
 int gs_held_retry(struct gs_core *core);

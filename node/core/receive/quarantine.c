@@ -43,10 +43,8 @@ static struct gs_quarantine_item report_proof(struct gs_report *report, const st
     }
     item.proof.branches = gs_report_array(report, message.record_count, sizeof *item.proof.branches);
     for (uint32_t i = 0; item.proof.branches != NULL && i < message.record_count; i++) {
-        struct gs_record record;
         struct gs_batch_head head;
-        if (gs_record_parse(message.records[i], &record) == 0 &&
-            gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0) {
+        if (gs_record_parse_head(message.records[i], NULL, &head) == 0) {
             item.proof.branches[item.proof.branch_count++] = (struct gs_quarantine_branch){
                 .first_seq = head.first_seq, .last_seq = gs_batch_last_seq(&head), .hash = head.hash};
         }

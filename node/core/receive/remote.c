@@ -162,11 +162,6 @@ static int inspect(struct gs_core *core, const struct gs_peer_state *peer, const
     return error != 0 ? error : place;
 }
 
-static int parse(struct gs_slice bytes, struct gs_record *ret_record, struct gs_batch_head *ret_head) {
-    int error = gs_record_parse(bytes, ret_record);
-    return error != 0 ? error : gs_batch_parse_head(ret_record->batch.bytes, ret_record->batch.length, ret_head);
-}
-
 /* A verified batch whose signature's bytes are whole, and what travels beside it too: who sends garbage there is blamed
  * at once, and it takes nobody's place in the queue. */
 static int check_detached(const struct gs_core *core, const struct gs_batch_head *head,
@@ -185,10 +180,11 @@ static int check_detached(const struct gs_core *core, const struct gs_batch_head
 
 /* A batch that contradicts what is there. Our own key's: another disk has gone on with our numbers. It proves that to
  * others by its own signature only; where a relay has spoilt that, another batch of the branch will. */
-static int meet_fork(struct gs_core *core, struct gs_origin_state *origin, const struct gs_arrival *arrival,
-                     struct gs_update *update) {
-    bool proves = arrival->checked || gs_batch_verify(&arrival->head, &origin->key) == 0;
-    return !proves ? 0 : gs_forks_found(core, origin, &arrival->record, update);
+static void meet_fork(struct gs_core *core, struct gs_origin_state *origin, const struct gs_arrival *arrival,
+                      struct gs_update *update) {
+    if (arrival->checked || gs_batch_verify(&arrival->head, &origin->key) == 0) {
+        gs_forks_found(core, origin, &arrival->record, update);
+    }
 }
 
 /* A batch that is not next: it waits, and what is missing is asked for. */
@@ -274,7 +270,8 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
         return failed;
     }
     if (error == GS_ECHAIN) {
-        return meet_fork(core, origin, arrival, update);
+        meet_fork(core, origin, arrival, update);
+        return 0;
     }
     if (is_closed(core, origin, &arrival->head)) {
         return 0;
@@ -298,7 +295,7 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
 int gs_remote_apply_waiting(struct gs_core *core, struct gs_origin_state *origin, struct gs_slice bytes) {
     struct gs_record record;
     struct gs_batch_head head;
-    int error = parse(bytes, &record, &head);
+    int error = gs_record_parse_head(bytes, &record, &head);
     if (error == 0) {
         error = place_in_chain(core, origin, &head);
     }
@@ -306,8 +303,8 @@ int gs_remote_apply_waiting(struct gs_core *core, struct gs_origin_state *origin
         return 0;
     }
     if (error == GS_ECHAIN) {
-        error = gs_forks_found(core, origin, &record, NULL);
-        return error != 0 ? error : GS_ECHAIN;
+        gs_forks_found(core, origin, &record, NULL);
+        return GS_ECHAIN;
     }
     if (error == 0) {
         error = gs_closing_takes(core, &head);
@@ -336,7 +333,7 @@ int gs_remote_apply_held(struct gs_core *core, struct gs_origin_state *origin, c
     struct gs_record record;
     struct gs_batch_head head;
     struct gs_slice bytes = gs_slice_make(held->record, held->length);
-    int error = parse(bytes, &record, &head);
+    int error = gs_record_parse_head(bytes, &record, &head);
     if (error == 0) {
         error = place_in_chain(core, origin, &head);
     }

@@ -24,10 +24,8 @@ static bool is_ready(const struct gs_core *core, const struct gs_origin_state *o
         gs_vector_seq(&core->origins.applied, &first->blocker.origin) < first->blocker.seq) {
         return false;
     }
-    struct gs_record record;
     struct gs_batch_head head;
-    bool parsed = gs_record_parse(gs_slice_make(first->record, first->length), &record) == 0 &&
-                  gs_batch_parse_head(record.batch.bytes, record.batch.length, &head) == 0;
+    bool parsed = gs_record_parse_head(gs_slice_make(first->record, first->length), NULL, &head) == 0;
     return !parsed || first->last_seq <= seq || gs_causal_unblocked(core, &head, &first->blocker);
 }
 
@@ -88,8 +86,8 @@ static bool is_worth_trying(const struct gs_core *core, const struct gs_held *he
         (held->reason == GS_EOVERSPENT && held->rights_moves != core->quarantine->rights_moves)) {
         return true;
     }
-    return core->quarantine->look_at_releases && gs_held_releasable(held->reason) &&
-           gs_held_read_head(gs_slice_make(held->record, held->length), &head) && gs_held_is_released(core, &head.hash);
+    return core->quarantine->look_at_releases && gs_held_releasable(held->reason) && gs_held_read_head(held, &head) &&
+           gs_held_is_released(core, &head.hash);
 }
 
 /* True if the batch is invalid, and its region continues as a later incarnation whose log does not have it. Only a

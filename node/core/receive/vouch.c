@@ -20,12 +20,7 @@ enum { FAILED_CHECKS_MAX = GS_RUN_EVENTS };
 
 static void parse(struct gs_slice bytes, struct gs_arrival *ret_arrival) {
     *ret_arrival = (struct gs_arrival){.bytes = bytes};
-    struct gs_record *record = &ret_arrival->record;
-    int error = gs_record_parse(bytes, record);
-    if (error == 0) {
-        error = gs_batch_parse_head(record->batch.bytes, record->batch.length, &ret_arrival->head);
-    }
-    ret_arrival->error = error != 0 ? GS_EFORMAT : 0;
+    ret_arrival->error = gs_record_parse_head(bytes, &ret_arrival->record, &ret_arrival->head) != 0 ? GS_EFORMAT : 0;
 }
 
 /* By who has signed it. */
