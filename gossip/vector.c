@@ -127,7 +127,8 @@ uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *
     uint64_t events = 0;
     for (uint32_t i = 0; i < wanted->count; i++) {
         uint64_t seq = gs_vector_seq(has, &wanted->heads[i].origin);
-        events += wanted->heads[i].seq > seq ? wanted->heads[i].seq - seq : 0;
+        uint64_t missing = wanted->heads[i].seq > seq ? wanted->heads[i].seq - seq : 0;
+        events = missing < INT64_MAX - events ? events + missing : INT64_MAX;
     }
     return events;
 }

@@ -29,7 +29,8 @@ const struct gs_head *gs_vector_find(const struct gs_vector *vector, const gs_or
 /* seq of `origin`, 0 if absent. */
 uint64_t gs_vector_seq(const struct gs_vector *vector, const gs_origin *origin);
 
-/* The number of events that `wanted` covers and `has` does not. */
+/* The number of events that `wanted` covers and `has` does not. It saturates at INT64_MAX, so the sum of two results
+ * cannot overflow. */
 uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted);
 /* Sets (adds or replaces) a head. 0 or GS_ETOOBIG past GS_VECTOR_MAX origins. */
 int gs_vector_set(struct gs_vector *vector, const struct gs_head *head);

@@ -128,6 +128,25 @@ static void test_covers(void **state) {
     gs_vector_close(&b);
 }
 
+/* A peer may report any sequence number up to INT64_MAX for each origin. */
+static void test_lacking_saturates(void **state) {
+    (void)state;
+    struct gs_vector has = {0};
+    struct gs_vector wanted = {0};
+    set(&has, 1, 5, 1);
+    set(&has, 2, 9, 1);
+    set(&wanted, 1, 8, 1);
+    set(&wanted, 2, 7, 1);
+    assert_int_equal(gs_vector_lacking(&has, &wanted), 3);
+    set(&wanted, 3, INT64_MAX - 4, 1);
+    assert_int_equal(gs_vector_lacking(&has, &wanted), INT64_MAX - 1);
+    set(&wanted, 4, INT64_MAX, 1);
+    set(&wanted, 5, 3, 1); /* the exact sum is now 2^64 */
+    assert_int_equal(gs_vector_lacking(&has, &wanted), INT64_MAX);
+    gs_vector_close(&has);
+    gs_vector_close(&wanted);
+}
+
 static void test_copy_is_independent(void **state) {
     (void)state;
     struct gs_vector a = {0};
@@ -154,7 +173,7 @@ int main(void) {
         cmocka_unit_test(test_set_keeps_order),       cmocka_unit_test(test_set_replaces),
         cmocka_unit_test(test_set_from_itself),       cmocka_unit_test(test_cap),
         cmocka_unit_test(test_equal_looks_at_hashes), cmocka_unit_test(test_covers),
-        cmocka_unit_test(test_copy_is_independent),
+        cmocka_unit_test(test_lacking_saturates),     cmocka_unit_test(test_copy_is_independent),
     };
     return cmocka_run_group_tests_name("vector", tests, NULL, NULL);
 }
