@@ -1,6 +1,7 @@
 /* What peers bring: batches made by hand, good and bad, and what the core does with them. */
 #include "tests/unit/core_fixture.h"
 
+#include "node/core/origins/registry.h"
 #include "node/core/replica.h"
 
 /* Nothing came of it: no commit, no head, no aggregate. */
@@ -277,6 +278,19 @@ static void test_an_untrusted_origin_is_refused(void **state) {
     struct gs_buffer record = author_write(fixture, 2, "a", "[{'op':'increment','path':'/n','by':3}]", NULL);
     core_push(fixture, 0, &record);
     assert_refused(fixture, 2, false);
+    gs_buffer_close(&record);
+}
+
+static void test_an_origin_beyond_the_limit_is_refused(void **state) {
+    struct core_fixture *fixture = *state;
+    const struct gs_trust_entry other = fixture->trust.entries[2];
+    for (uint32_t i = 0; fixture->core->origins.count < GS_VECTOR_MAX; i++) {
+        const gs_origin origin = {{(uint8_t)(i >> 8), (uint8_t)i}};
+        assert_non_null(gs_registry_add(fixture->core, &origin, &(gs_incarnation){{0}}, &other));
+    }
+    struct gs_buffer record = author_write(fixture, 0, "a", "[{'op':'increment','path':'/n','by':3}]", NULL);
+    core_push(fixture, 0, &record); /* asserts that the core does not fail */
+    assert_refused(fixture, 0, false);
     gs_buffer_close(&record);
 }
 
@@ -648,6 +662,7 @@ int main(void) {
         LINKED(test_what_does_not_come_by_itself_is_asked_for),
         LINKED(test_what_an_unlinked_origin_wrote_is_asked_for_at_once),
         LINKED(test_an_untrusted_origin_is_refused),
+        LINKED(test_an_origin_beyond_the_limit_is_refused),
         LINKED(test_a_revoked_key_is_refused),
         LINKED(test_a_revoked_key_is_taken_as_far_as_a_peer_vouches),
         LINKED(test_only_a_member_can_dismiss_this_node),

@@ -207,7 +207,7 @@ static int take_proof(struct gs_core *core, struct gs_slice first, struct gs_sli
 
 int gs_forks_end_message(struct gs_core *core, const struct gs_peer_state *peer, int error, struct gs_update *update) {
     if (error == GS_ENOMEM || error == GS_EUNTRUSTED) {
-        return error == GS_ENOMEM ? error : 0; /* our trust file and the peer's may differ for a while */
+        return 0; /* the registry is full, or our trust file and the peer's differ for a while */
     }
     if (error != 0) {
         core->stats.batches_refused++;

@@ -88,7 +88,7 @@ bool gs_registry_is_present(const struct gs_core *core, const struct gs_origin_s
 struct gs_origin_state *gs_registry_add(struct gs_core *core, const gs_origin *origin,
                                         const gs_incarnation *incarnation, const struct gs_trust_entry *trusted);
 /* Finds the origin of a batch, or adds it if a trusted key has signed the batch. Returns 0, GS_EUNTRUSTED (also for
- * revoked keys), GS_ESIGNATURE (only for new origins) or GS_ENOMEM. */
+ * revoked keys), GS_ESIGNATURE (only for new origins), or GS_ENOMEM if the registry has no room for a new origin. */
 int gs_registry_resolve(struct gs_core *core, const struct gs_batch_head *head, struct gs_origin_state **ret_state);
 /* Like gs_registry_resolve, but accepts a revoked key if `is_vouched` (receive/untrusted.h). */
 int gs_registry_resolve_vouched(struct gs_core *core, const struct gs_batch_head *head, bool is_vouched,

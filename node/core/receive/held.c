@@ -202,9 +202,6 @@ int gs_held_recover(struct gs_core *core, const char *name, struct gs_slice byte
     int error = is_usable ? gs_registry_resolve(core, &head, &origin) : GS_EFORMAT;
     error = error != 0 ? error : gs_batch_verify(&head, &origin->key);
     if (error != 0) { /* Whoever has the batch sends it again. No erasure would reach a note that stayed. */
-        if (error == GS_ENOMEM) {
-            return error;
-        }
         gs_update_note(&core->later, name, &(struct gs_buffer){0});
         return 0;
     }

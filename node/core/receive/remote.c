@@ -257,8 +257,9 @@ int gs_remote_record(struct gs_core *core, struct gs_peer_state *peer, const str
             gs_trust_find_origin(core->config.trust, &arrival->head.origin, &arrival->head.incarnation) != NULL;
         return is_revoked ? 0 : gs_catch_up_note_untrusted(core, &arrival->head.origin);
     }
-    if (error == GS_ENOMEM) {
-        return error;
+    if (error == GS_ENOMEM) { /* the registry is full, which a reload would not change */
+        core->stats.batches_refused++;
+        return gs_catch_up_note_untrusted(core, &arrival->head.origin);
     }
     if (error != 0 && error != GS_EGAP && error != GS_ECHAIN) {
         refuse(core, peer, update);
