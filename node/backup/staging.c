@@ -318,6 +318,7 @@ int gs_staging_make(struct gs_staging *staging, struct gs_problem *problem) {
     struct copy copy = {staging, problem,
                         .seal = {.cluster = gs_cluster_from_name(staging->to.cluster_name), .keys = staging->keys}};
     randombytes_buf(&copy.writer.salts.key, sizeof copy.writer.salts.key);
+    randombytes_buf(copy.omitted.secret, sizeof copy.omitted.secret);
     /* The key is new, so its first incarnation needs no random part. */
     copy.seal.incarnation = gs_incarnation_make(gs_wall_ms(), (uint8_t[6]){});
     const gs_origin origin = gs_origin_derive(&staging->keys->public_key, &copy.seal.incarnation);

@@ -6,6 +6,8 @@
 #include "node/model/ownership.h"
 #include "node/store/restore.h"
 
+#include <sodium.h>
+
 struct walk {
     struct gs_past past;
     gs_backup_state_fn visit;
@@ -102,6 +104,7 @@ int gs_backup_visit_states(const char *path, const char *scratch, bool surveys, 
     struct gs_past_records records = {};
     struct walk walk = {
         .past.records = &records, .visit = visit, .context = context, .problem = problem, .is_survey = surveys};
+    randombytes_buf(walk.visited.secret, sizeof walk.visited.secret);
     struct gs_restore_options options = {};
     const struct gs_backup_location location = {.store = scratch};
     struct gs_destination restored = gs_destination_make(&location, &options);

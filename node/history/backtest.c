@@ -9,6 +9,7 @@
 #include "node/script/script.h"
 #include "node/store/cache_budget.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -389,6 +390,9 @@ int gs_backtest_run(struct gs_backtest *backtest, struct gs_problem *problem) {
                                  .keeps_actors = true,
                                  .defers_versions = true};
     walk.cursor = (struct gs_event_cursor){.past = &walk.past, .problem = problem};
+    randombytes_buf(walk.aggregates.secret, sizeof walk.aggregates.secret);
+    randombytes_buf(walk.actors.secret, sizeof walk.actors.secret);
+    randombytes_buf(walk.gains.table.secret, sizeof walk.gains.table.secret);
     *problem = (struct gs_problem){0};
     walk.past.records = calloc(1, sizeof *walk.past.records);
     int error = compile(&walk);

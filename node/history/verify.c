@@ -12,6 +12,7 @@
 #include <globalstate/aggregate.h>
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -32,7 +33,8 @@ struct gap {
 };
 
 struct aggregate {
-    struct gs_table_entry entry;  /* key: "type/id" */
+    struct gs_table_entry entry; /* key: "type/id" */
+    struct aggregate *next;
     struct gs_verify_state state; /* held until its last checkpointed state is compared */
     uint64_t version;
     uint64_t first; /* that is not gone */
@@ -68,6 +70,7 @@ struct run {
         unproved; /* of each origin the position (as seq) of a bad signature that none has made up for yet */
     struct gs_vector numbers; /* of each origin, its number in the index (as seq) */
     struct gs_table aggregates;
+    struct aggregate *oldest, *newest; /* the same, in the order of the log; owned */
     struct gs_verify_memory memory;
     uint64_t position;     /* of the record that is being checked */
     uint64_t trusted;      /* the end of the prefix on which this run relies, or 0 */
@@ -236,6 +239,8 @@ static int get_aggregate(struct run *run, const struct gs_event_change *change, 
     aggregate->entry.key = gs_slice_make(aggregate->key, length);
     aggregate->first = 1;
     gs_table_insert(&run->aggregates, &aggregate->entry);
+    *(run->oldest != NULL ? &run->newest->next : &run->oldest) = aggregate;
+    run->newest = aggregate;
     run->report->aggregates++;
     *ret_aggregate = aggregate;
     uint64_t first = 0;
@@ -630,10 +635,9 @@ static int look_at(struct run *run, uint64_t position) {
 }
 
 static void close_run(struct run *run) {
-    struct gs_table_entry *entry = gs_table_next(&run->aggregates, NULL);
-    while (entry != NULL) {
-        struct aggregate *aggregate = (struct aggregate *)entry;
-        entry = gs_table_next(&run->aggregates, entry);
+    while (run->oldest != NULL) {
+        struct aggregate *aggregate = run->oldest;
+        run->oldest = aggregate->next;
         gs_verify_state_release(&run->memory, &aggregate->state);
         free(aggregate->kept);
         free(aggregate->gaps);
@@ -814,17 +818,16 @@ static int read_numbers(struct run *run) {
 
 /* Kept states that no version of the log came to, and versions that are missing from the index. */
 static int check_aggregates(struct run *run) {
-    struct gs_table_entry *ahead = gs_table_next(&run->aggregates, NULL);
+    const struct aggregate *ahead = run->oldest;
     int error = 0;
-    for (struct gs_table_entry *entry = ahead; error == 0 && entry != NULL;
-         entry = gs_table_next(&run->aggregates, entry)) {
-        if (entry == ahead) {
-            for (; ahead != NULL && count_keys(run) < WINDOW_KEYS; ahead = gs_table_next(&run->aggregates, ahead)) {
-                add_key(run, key_of(ahead));
+    for (const struct aggregate *aggregate = ahead; error == 0 && aggregate != NULL; aggregate = aggregate->next) {
+        if (aggregate == ahead) {
+            for (; ahead != NULL && count_keys(run) < WINDOW_KEYS; ahead = ahead->next) {
+                add_key(run, key_of(&ahead->entry));
             }
             announce_keys(run);
         }
-        const struct aggregate *aggregate = (const struct aggregate *)entry;
+        const struct gs_table_entry *entry = &aggregate->entry;
         error = check_entries(run, aggregate);
         if (!aggregate->is_foreign && aggregate->newest_kept < aggregate->low_version) {
             find(run, "the checkpoint of %.*s is missing or outdated: it must include version %" PRIu64,
@@ -880,6 +883,7 @@ static int run_once(const struct gs_verify *verify, uint64_t trusted, struct gs_
     run.memory = (struct gs_verify_memory){.limit = gs_cache_budget_total() / STATES_SHARE_OF_BUDGET,
                                            .directory = verify->temporary_directory,
                                            .problem = &ret_report->obstacle};
+    randombytes_buf(run.aggregates.secret, sizeof run.aggregates.secret);
     uint64_t last = 0;
     int error = verify->reader->methods->extent(verify->reader, &last, &ret_report->indexed);
     error = error == 0 ? verify->reader->methods->base(verify->reader, &run.base) : error;

@@ -7,6 +7,8 @@
 #include "node/verdicts/survivors.h"
 #include "node/verdicts/violation_record.h"
 
+#include <string.h>
+
 enum { PAGE = 64 };
 
 struct summing {
@@ -70,6 +72,7 @@ int64_t gs_past_gains_sum(void *context, const struct gs_schema_field *rule, con
     struct gs_versions versions;
     uint64_t span_ms = rule->gain_seconds * UINT64_C(1000);
     bool goes_on = false; /* it ends at a page of events that are all too old, and had all been passed */
+    memcpy(summing.claims.table.secret, gains->violation_set->episodes.secret, sizeof summing.claims.table.secret);
     int error = reader->methods->version(reader, change->aggregate_type, change->aggregate_id, &range.last);
     gs_versions_begin(&versions, reader, change->aggregate_type, change->aggregate_id, range, PAGE);
     for (const struct gs_history_entry *entry; (entry = gs_versions_next(&versions, &error)) != NULL;) {

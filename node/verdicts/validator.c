@@ -10,6 +10,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 enum {
     SAVE_EVERY_MS = 2000,
@@ -43,6 +44,12 @@ struct gs_validator *gs_validator_new(const struct gs_script_calls *calls) {
     }
     validator->detection.calls = calls;
     return validator;
+}
+
+void gs_validator_set_secret(struct gs_validator *validator, const uint8_t secret[16]) {
+    struct gs_violation_set *set = &validator->detection.violation_set;
+    memcpy(set->by_event.secret, secret, sizeof set->by_event.secret);
+    memcpy(set->episodes.secret, secret, sizeof set->episodes.secret);
 }
 
 void gs_validator_limit_compensations(struct gs_validator *validator, uint32_t limit) {

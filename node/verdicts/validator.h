@@ -24,6 +24,8 @@ struct gs_script_calls;
 
 /* Creates a validator. `calls` runs the Lua checks and is borrowed. If it is NULL, the checks are skipped. */
 struct gs_validator *gs_validator_new(const struct gs_script_calls *calls);
+/* Sets the key of the validator's hash tables (table.h) before the first round. No result depends on it. */
+void gs_validator_set_secret(struct gs_validator *validator, const uint8_t secret[16]);
 /* Lowers the limit on pending compensations (violation_set.h), for a test. All regions need the same limit. */
 void gs_validator_limit_compensations(struct gs_validator *validator, uint32_t limit);
 /* Shortens the time after which a region flags a violation that its writer has not recorded, for a test. */

@@ -171,5 +171,6 @@ void gs_violation_set_close(struct gs_violation_set *violation_set) {
     gs_table_close(&violation_set->episodes);
     gs_table_close(&violation_set->by_event);
     free(violation_set->items);
-    *violation_set = (struct gs_violation_set){.limit = violation_set->limit};
+    *violation_set = (struct gs_violation_set){
+        .by_event = violation_set->by_event, .episodes = violation_set->episodes, .limit = violation_set->limit};
 }

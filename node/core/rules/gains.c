@@ -178,6 +178,7 @@ void gs_gains_note(struct gs_gains *gains, const struct gs_schema *schema, struc
         struct gs_gain *gain =
             obtain(gains, gs_slice_make(key.bytes, key.length), source.actor, gs_hlc_ms(delta->clock));
         gs_buffer_close(&key);
+        memcpy(gains->claims.table.secret, gains->table.secret, sizeof gains->table.secret);
         gs_claims_add(&gains->claims, gain->entry.hash, change, &by);
         add(gain, slot_of(rule, gs_hlc_ms(delta->clock)), by);
         gain->until_ms = (gain->slot + GS_GAIN_SLOTS) * slot_ms(rule);

@@ -6,6 +6,7 @@
 #include "node/script/script.h"
 #include "node/verdicts/validator.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
 enum {
@@ -76,6 +77,9 @@ static const struct gs_background_kind kind = {
 void gs_verdicts_start(struct gs_background_pool *pool, struct gs_gateway *gateway) {
     struct gs_verdicts *verdicts = calloc(1, sizeof *verdicts);
     struct gs_validator *judge = gs_validator_new(&gs_script_calls);
+    uint8_t secret[16];
+    randombytes_buf(secret, sizeof secret);
+    gs_validator_set_secret(judge, secret);
     *verdicts = (struct gs_verdicts){.gateway = gateway, .judge = judge};
     gs_background_pool_add(pool, &verdicts->pooled, &kind, verdicts, ROUND_EVERY_MS);
 }

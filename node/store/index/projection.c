@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct aggregate {
+struct gs_projected {
     struct gs_table_entry entry; /* key: "type/id" */
+    struct gs_projected *next;
     uint64_t number;
     uint64_t version;
     struct gs_version_vector vector;
@@ -16,14 +17,15 @@ struct aggregate {
     uint8_t key[];
 };
 
-static struct aggregate *load(struct gs_projection *projection, const struct gs_event_change *change, int *ret_error) {
+static struct gs_projected *load(struct gs_projection *projection, const struct gs_event_change *change,
+                                 int *ret_error) {
     uint8_t bytes[GS_HISTORY_NAME_BYTES_MAX];
     const struct gs_slice key = gs_history_name(change->aggregate_type, change->aggregate_id, bytes);
-    struct aggregate *found = (struct aggregate *)gs_table_find(&projection->aggregates, key);
+    struct gs_projected *found = (struct gs_projected *)gs_table_find(&projection->aggregates, key);
     if (found != NULL) {
         return found;
     }
-    struct aggregate *aggregate = calloc(1, sizeof *aggregate + key.length);
+    struct gs_projected *aggregate = calloc(1, sizeof *aggregate + key.length);
     memcpy(aggregate->key, key.bytes, key.length);
     aggregate->entry.key = gs_slice_make(aggregate->key, key.length);
     int error = projection->sink.load(projection->sink.context, change->aggregate_type, change->aggregate_id,
@@ -35,12 +37,14 @@ static struct aggregate *load(struct gs_projection *projection, const struct gs_
         return NULL;
     }
     gs_table_insert(&projection->aggregates, &aggregate->entry);
+    *(projection->first != NULL ? &projection->last->next : &projection->first) = aggregate;
+    projection->last = aggregate;
     return aggregate;
 }
 
 /* Takes the change's entry off the earlier list, and sets the aggregate back if it has that version already. A damaged
  * list is ignored, because the log alone determines the entry of every aggregate that is not ahead. */
-static void follow_earlier_list(struct gs_slice *list, struct aggregate *aggregate) {
+static void follow_earlier_list(struct gs_slice *list, struct gs_projected *aggregate) {
     struct gs_version_vector vector = {0};
     uint64_t version = 0;
     int error = gs_version_number_read(list, &version);
@@ -64,7 +68,7 @@ static int index_change(struct gs_projection *projection, const struct gs_event_
         gs_version_vector_write(&none, list);
         return 0;
     }
-    struct aggregate *aggregate = load(projection, change, &error);
+    struct gs_projected *aggregate = load(projection, change, &error);
     if (aggregate == NULL) {
         return error;
     }
@@ -148,20 +152,16 @@ int gs_projection_state(const struct gs_projection_sink *sink, const struct gs_k
 
 int gs_projection_finish(struct gs_projection *projection) {
     int error = 0;
-    for (struct gs_table_entry *entry = gs_table_next(&projection->aggregates, NULL); error == 0 && entry != NULL;
-         entry = gs_table_next(&projection->aggregates, entry)) {
-        const struct aggregate *aggregate = (const struct aggregate *)entry;
-        error =
-            projection->sink.store(projection->sink.context, aggregate->number, aggregate->version, &aggregate->vector);
+    for (const struct gs_projected *each = projection->first; error == 0 && each != NULL; each = each->next) {
+        error = projection->sink.store(projection->sink.context, each->number, each->version, &each->vector);
     }
     return error;
 }
 
 void gs_projection_reset(struct gs_projection *projection) {
-    struct gs_table_entry *entry = gs_table_next(&projection->aggregates, NULL);
-    while (entry != NULL) {
-        struct aggregate *aggregate = (struct aggregate *)entry;
-        entry = gs_table_next(&projection->aggregates, entry);
+    while (projection->first != NULL) {
+        struct gs_projected *aggregate = projection->first;
+        projection->first = aggregate->next;
         gs_version_vector_close(&aggregate->vector);
         free(aggregate);
     }

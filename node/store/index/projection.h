@@ -23,7 +23,9 @@ struct gs_projection_sink {
     int (*versions)(void *context, uint64_t position, struct gs_slice list);
 };
 
-/* Zero-initialise, set `sink`. */
+struct gs_projected;
+
+/* Zero-initialize it, set `sink`, and fill `aggregates.secret` with random bytes. */
 struct gs_projection {
     struct gs_projection_sink sink;
     /* Events up to its floors are not indexed: in the version list they have version 0 and no clock. NULL: all are. */
@@ -31,8 +33,9 @@ struct gs_projection {
     /* The version list that the next record got when it was first indexed, or empty. It overrides an aggregate that the
      * sink loads with later events already counted. */
     struct gs_slice earlier_list;
-    struct gs_table aggregates; /* of this slice */
-    uint32_t events;            /* indexed in this slice */
+    struct gs_table aggregates;        /* of this slice */
+    struct gs_projected *first, *last; /* the same, in the order of the log; owned */
+    uint32_t events;                   /* indexed in this slice */
 };
 
 /* Indexes the record at `position`. GS_ECORRUPT, or the sink's error. */

@@ -4,6 +4,7 @@
 #include "node/model/ownership.h"
 #include "node/store/history.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +22,7 @@ struct name {
 /* An aggregate of which something leaves the index. */
 struct touched {
     struct gs_table_entry entry; /* key: "type/id" */
+    struct touched *next;
     size_t type_length;
     uint64_t first, last; /* the positions of the records that change it */
     uint8_t key[];
@@ -41,6 +43,7 @@ struct step {
     uint64_t limit; /* the last position that it may pass */
     uint64_t at;    /* the last position that it passed */
     struct gs_table touched;
+    struct touched *oldest, *newest; /* the same, in the order of the log; owned */
     uint64_t drops[GS_TRUNCATE_RECORDS_MAX];
     uint32_t drop_count;
 };
@@ -105,12 +108,14 @@ static void touch(struct step *step, uint64_t position, const struct gs_event_ch
         touched->last = position;
         return;
     }
-    touched = malloc(sizeof *touched + length);
+    touched = calloc(1, sizeof *touched + length);
     memcpy(touched->key, bytes, length);
     touched->type_length = type.length;
     touched->first = touched->last = position;
     touched->entry.key = gs_slice_make(touched->key, length);
     gs_table_insert(&step->touched, &touched->entry);
+    *(step->oldest != NULL ? &step->newest->next : &step->oldest) = touched;
+    step->newest = touched;
 }
 
 /* Whether the walk may pass a record. */
@@ -192,14 +197,13 @@ static struct gs_truncate_need need_of(const struct gs_table_entry *entry) {
 static int limit_to_rewind_point(struct step *step) {
     struct gs_truncate_need *needs = malloc(step->touched.count * sizeof *needs);
     uint32_t count = 0;
-    const struct gs_table_entry *entry = NULL;
-    while ((entry = gs_table_next(&step->touched, entry)) != NULL) {
-        needs[count++] = need_of(entry);
+    for (const struct touched *each = step->oldest; each != NULL; each = each->next) {
+        needs[count++] = need_of(&each->entry);
     }
     const int error = step->engine->find_states(step->engine->context, needs, count);
-    for (uint32_t i = 0; error == 0 && i < count; i++) {
-        entry = gs_table_next(&step->touched, entry);
-        const uint64_t before = ((const struct touched *)entry)->first - 1;
+    const struct touched *touched = step->oldest;
+    for (uint32_t i = 0; error == 0 && i < count; i++, touched = touched->next) {
+        const uint64_t before = touched->first - 1;
         if (needs[i].state_position > step->truncation->rewind_position && before < step->limit) {
             step->limit = before;
         }
@@ -211,9 +215,8 @@ static int limit_to_rewind_point(struct step *step) {
 /* What the walk has passed leaves index and log. */
 static int carry_out(struct step *step) {
     int error = 0;
-    for (const struct gs_table_entry *entry = gs_table_next(&step->touched, NULL); error == 0 && entry != NULL;
-         entry = gs_table_next(&step->touched, entry)) {
-        const struct gs_truncate_need need = need_of(entry);
+    for (const struct touched *each = step->oldest; error == 0 && each != NULL; each = each->next) {
+        const struct gs_truncate_need need = need_of(&each->entry);
         error = step->engine->cut(step->engine->context, need.type, need.id, step->at,
                                   !gs_is_foreign(step->truncation->scope, need.type, need.id));
     }
@@ -229,10 +232,9 @@ static int carry_out(struct step *step) {
 }
 
 static void forget_walk(struct step *step) {
-    struct gs_table_entry *entry = gs_table_next(&step->touched, NULL);
-    while (entry != NULL) {
-        struct touched *touched = (struct touched *)entry;
-        entry = gs_table_next(&step->touched, entry);
+    while (step->oldest != NULL) {
+        struct touched *touched = step->oldest;
+        step->oldest = touched->next;
         free(touched);
     }
     gs_table_close(&step->touched);
@@ -302,6 +304,7 @@ int gs_truncate_step(const struct gs_truncate_engine *engine, const struct gs_tr
     step->truncation = truncation;
     step->records_left = GS_TRUNCATE_RECORDS_MAX;
     step->changes_left = GS_TRUNCATE_CHANGES_MAX;
+    randombytes_buf(step->touched.secret, sizeof step->touched.secret);
     list_names(step);
     apply_holds(step);
     gs_base_copy(&step->base, engine->base);

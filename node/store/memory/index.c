@@ -2,6 +2,7 @@
 #include "node/store/memory/impl.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct gs_memory_aggregate *gs_memory_find(const struct gs_memory_data *data, struct gs_slice type,
                                            struct gs_slice id) {
@@ -116,6 +117,7 @@ int gs_memory_project(struct gs_store *base, uint32_t events_max, bool *ret_more
                                                 .origin = find_origin,
                                                 .event = add_event,
                                                 .versions = add_versions}};
+    memcpy(projection.aggregates.secret, data->aggregates.secret, sizeof data->aggregates.secret);
     int error = 0;
     uint32_t events = 0;
     pthread_mutex_lock(&data->lock);
@@ -153,7 +155,6 @@ void gs_memory_index_close(struct gs_memory_data *data) {
     gs_table_close(&data->aggregates);
     free(data->numbered);
     free(data->origins);
-    data->aggregates = (struct gs_table){0};
     data->numbered = NULL;
     data->origins = NULL;
     data->aggregate_count = data->aggregate_capacity = 0;

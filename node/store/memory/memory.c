@@ -6,6 +6,7 @@
 #include "node/store/log/row.h"
 #include "node/store/memory/impl.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -301,6 +302,7 @@ int gs_memory_open(const char *rest, struct gs_store **ret_store, struct gs_prob
     }
     struct gs_memory_store *store = calloc(1, sizeof *store);
     struct gs_memory_data *memory = calloc(1, sizeof *memory);
+    randombytes_buf(memory->aggregates.secret, sizeof memory->aggregates.secret);
     pthread_mutex_init(&memory->lock, NULL);
     atomic_init(&memory->references, 1);
     store->base.methods = &memory_methods;

@@ -9,6 +9,7 @@
 #include "node/store/postgres/impl.h"
 #include "node/store/postgres/subject_runs.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -266,6 +267,7 @@ static bool follows(const struct gs_pg_projector *projector, uint64_t position, 
 
 static int project_rows(struct gs_pg_slice *slice, const struct rows *rows, uint64_t *ret_position) {
     struct gs_projection projection = {.sink = gs_pg_slice_sink(slice), .base = &slice->projector->base};
+    randombytes_buf(projection.aggregates.secret, sizeof projection.aggregates.secret);
     uint64_t position = slice->projector->position;
     int error = 0;
     for (int i = 0; i < rows->count && error == 0; i++) {

@@ -11,6 +11,7 @@
 #include "node/store/reason.h"
 #include "node/store/sqlite/impl.h"
 
+#include <sodium.h>
 #include <string.h>
 
 enum {
@@ -244,6 +245,7 @@ static int index_slice(struct gs_sqlite *sqlite, uint32_t events_max, uint32_t *
                                                 .event = add_event,
                                                 .versions = add_versions},
                                        .base = &sqlite->base.log_base};
+    randombytes_buf(projection.aggregates.secret, sizeof projection.aggregates.secret);
     int error = fail(&slice, gs_sqlite_sync_lazily(sqlite, true));
     if (error == 0) {
         error = fail(&slice, gs_sqlite_run(sqlite, GS_SQLITE_BEGIN_WRITE));
