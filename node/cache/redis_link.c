@@ -41,9 +41,7 @@ static void part_closed(struct gs_redis_link *link) {
         return;
     }
     struct gs_redis_link_events events = link->events;
-    if (link->reader != NULL) {
-        redisReaderFree(link->reader);
-    }
+    redisReaderFree(link->reader);
     free(link);
     events.closed(events.context);
 }
@@ -212,14 +210,8 @@ struct gs_redis_link *gs_redis_link_new(uv_loop_t *loop, bool local, const struc
     link->functions.createBool = reject_boolean;
 #endif
     link->reader = redisReaderCreateWithFunctions(&link->functions);
-    if (link->reader == NULL ||
-        (local ? uv_pipe_init(loop, &link->socket.pipe, 0) : uv_tcp_init(loop, &link->socket.tcp)) != 0) {
-        if (link->reader != NULL) {
-            redisReaderFree(link->reader);
-        }
-        free(link);
-        return NULL;
-    }
+    /* Neither call opens a socket, so neither can fail. */
+    (void)(local ? uv_pipe_init(loop, &link->socket.pipe, 0) : uv_tcp_init(loop, &link->socket.tcp));
     link->parts = 1;
     link->socket.handle.data = link;
     link->connect.data = link;

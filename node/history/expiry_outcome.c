@@ -116,7 +116,7 @@ static void follow(struct walk *walk, uint64_t version, struct gs_expiry_outcome
                 gs_aggregate_apply(outcome->state, delta);
             }
         }
-        if (walk->error != 0 || (deletes && !is_last_part(delta))) {
+        if (deletes && !is_last_part(delta)) {
             continue;
         }
         if (deletes && ends_aggregate(walk, rest, is_later)) {

@@ -125,8 +125,12 @@ static bool fits_cut(const struct gs_aggregate *aggregate, const struct gs_past_
     return !point->precedes_erasure || !gs_aggregate_is_erased(aggregate);
 }
 
-/* A kept state whose newest event is of this clock. */
-static bool has_too_much(const struct gs_past_point *point, gs_hlc updated) {
+/* True if a checkpointed state, whose newest event has the clock `updated`, includes events after the point. */
+static bool has_too_much(const struct gs_past_point *point, const struct gs_aggregate *aggregate, gs_hlc updated) {
+    if ((point->kind == GS_POINT_CUT && !fits_cut(aggregate, point)) ||
+        (point->season != NULL && gs_season_is_over(point->season, aggregate))) {
+        return true;
+    }
     if (point->kind == GS_POINT_BEFORE) {
         return updated >= point->clock;
     }
@@ -154,17 +158,7 @@ static int begin_with(struct rebuild *rebuild, uint64_t version) {
         if (error == 0) {
             (void)gs_aggregate_decode(kept.state.bytes, kept.state.length, NULL, &aggregate);
         }
-        if (error == 0 && aggregate != NULL && rebuild->point->kind == GS_POINT_CUT &&
-            !fits_cut(aggregate, rebuild->point)) {
-            gs_aggregate_free(aggregate);
-            aggregate = NULL;
-        }
-        if (error == 0 && aggregate != NULL && has_too_much(rebuild->point, kept.updated)) {
-            gs_aggregate_free(aggregate); /* events of later are in it, whose entries may be gone */
-            aggregate = NULL;
-        }
-        if (error == 0 && aggregate != NULL && rebuild->point->season != NULL &&
-            gs_season_is_over(rebuild->point->season, aggregate)) {
+        if (aggregate != NULL && has_too_much(rebuild->point, aggregate, kept.updated)) {
             gs_aggregate_free(aggregate);
             aggregate = NULL;
         }
