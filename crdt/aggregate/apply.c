@@ -61,10 +61,6 @@ static int collect_change(struct claims *claims, const struct gs_change *change)
     return error;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 /* Puts the dots into the context, in order. */
 static int enter(struct claims *claims) {
     struct gs_memory *memory = &claims->aggregate->memory;
@@ -73,7 +69,7 @@ static int enter(struct claims *claims) {
     if (claims->count == 0) {
         return 0;
     }
-    qsort(claims->dots, claims->count, sizeof(*claims->dots), compare_dots);
+    qsort(claims->dots, claims->count, sizeof(*claims->dots), gs_dot_order);
     for (uint32_t i = 0; i < claims->count && error == 0; i++) {
         error = gs_context_add_dot(&context, memory, &claims->dots[i]);
     }

@@ -62,10 +62,6 @@ struct key {
     uint32_t depth;
 };
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static int compare_places(const void *key, const void *item) {
     return gs_slice_compare(*(const struct gs_slice *)key, ((const struct place *)item)->key);
 }
@@ -134,7 +130,7 @@ static struct place *obtain_place(struct gs_rebase *rebase, const struct key *ke
 
 /* Returns NULL for an event that replicas have. */
 static const struct event *find_event(const struct gs_rebase *rebase, const gs_origin *origin, uint64_t seq) {
-    return gs_ordered_find(&rebase->events, compare_dots, &(gs_dot){*origin, {seq, 0}});
+    return gs_ordered_find(&rebase->events, gs_dot_order, &(gs_dot){*origin, {seq, 0}});
 }
 
 static int compare_traces(const void *key, const void *item) {
@@ -233,7 +229,7 @@ static void move_dots(struct gs_rebase *rebase, struct gs_arena *arena, const gs
     gs_dot *moved = allocate(rebase, arena, expand_dots(rebase, *dots, *count, NULL), sizeof *moved);
     const uint32_t length = moved != NULL ? expand_dots(rebase, *dots, *count, moved) : 0;
     if (length > 1) {
-        qsort(moved, length, sizeof *moved, compare_dots);
+        qsort(moved, length, sizeof *moved, gs_dot_order);
     }
     *dots = moved;
     *count = 0;
@@ -392,7 +388,7 @@ static struct event *add_event(struct gs_rebase *rebase, const struct gs_delta *
                                 .moved = moved,
                                 .kept_seq = previous != NULL ? previous->kept_seq : delta->previous,
                                 .traces = (struct trace *)(event + 1)};
-        const int error = gs_ordered_insert(&rebase->events, NULL, compare_dots, event, event);
+        const int error = gs_ordered_insert(&rebase->events, NULL, gs_dot_order, event, event);
         rebase->error = error != 0 ? GS_ENOMEM : rebase->error;
     }
     return event;

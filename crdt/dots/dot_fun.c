@@ -124,10 +124,6 @@ void gs_dot_fun_remove(struct gs_dot_fun *fun, struct gs_memory *memory, const g
     tidy(fun, memory);
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 void gs_dot_fun_subtract(struct gs_dot_fun *fun, struct gs_memory *memory, const gs_dot *dots, uint32_t count) {
     if (count == 0 || fun->count == 0) {
         return;
@@ -139,7 +135,7 @@ void gs_dot_fun_subtract(struct gs_dot_fun *fun, struct gs_memory *memory, const
     struct gs_entry **own = fun->capacity > 0 ? fun->as.many : &fun->as.one;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < fun->count; i++) {
-        if (bsearch(&own[i]->dot, dots, count, sizeof(*dots), compare_dots)) {
+        if (bsearch(&own[i]->dot, dots, count, sizeof(*dots), gs_dot_order)) {
             entry_free(own[i], memory);
         } else {
             own[kept++] = own[i];

@@ -92,10 +92,6 @@ void gs_dot_set_remove(struct gs_dot_set *set, struct gs_memory *memory, const g
     tidy(set, memory);
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 void gs_dot_set_subtract(struct gs_dot_set *set, struct gs_memory *memory, const gs_dot *dots, uint32_t count) {
     if (count == 0 || set->count == 0) {
         return;
@@ -107,7 +103,7 @@ void gs_dot_set_subtract(struct gs_dot_set *set, struct gs_memory *memory, const
     gs_dot *own = set->capacity > 0 ? set->as.many : &set->as.one;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < set->count; i++) {
-        if (!bsearch(&own[i], dots, count, sizeof(*dots), compare_dots)) {
+        if (!bsearch(&own[i], dots, count, sizeof(*dots), gs_dot_order)) {
             own[kept++] = own[i];
         }
     }

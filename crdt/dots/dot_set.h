@@ -6,6 +6,11 @@
 
 #include <globalstate/context.h>
 
+/* gs_dot_compare for qsort, bsearch and gs_ordered, whose items must begin with a dot. */
+static inline int gs_dot_order(const void *a, const void *b) {
+    return gs_dot_compare(a, b);
+}
+
 /* Zero-initialise for the empty set. */
 struct gs_dot_set {
     uint32_t count;

@@ -143,10 +143,6 @@ static bool lacks_any_element(struct search *search, const struct gs_path *path,
     return any;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 /* True if the removed set had an element that an omitted event added, and the twin lacks. After a canceled rollback,
  * the reference can have elements that the writer never saw. */
 static bool lacks_added_element(const struct gs_twin *twin, const struct gs_cleared *node, const struct gs_field *own) {
@@ -155,7 +151,7 @@ static bool lacks_added_element(const struct gs_twin *twin, const struct gs_clea
         const struct gs_delta *delta = twin->entries[i].delta;
         for (uint32_t j = 0; twin->entries[i].is_omitted && j < delta->count && !any; j++) {
             const gs_dot dot = {.origin = delta->origin, .at = {delta->seq, delta->changes[j].index}};
-            any = bsearch(&dot, node->dots, node->dot_count, sizeof dot, compare_dots) != NULL &&
+            any = bsearch(&dot, node->dots, node->dot_count, sizeof dot, gs_dot_order) != NULL &&
                   !has_entry(twin, own, NULL, delta->changes[j].value);
         }
     }

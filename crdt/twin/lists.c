@@ -9,10 +9,6 @@ struct copy {
     gs_dot dot, original;
 };
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static const struct gs_list *find_list(const struct gs_dot_map *root, const struct gs_path *path) {
     const struct gs_field *field = gs_dot_map_field_at(root, path, GS_TYPE_LIST);
     return field != NULL ? field->store.list : NULL;
@@ -20,7 +16,7 @@ static const struct gs_list *find_list(const struct gs_dot_map *root, const stru
 
 bool gs_twin_find_element(const struct gs_twin *twin, const struct gs_list *list, const gs_dot *dot,
                           uint32_t *ret_index) {
-    const struct copy *copy = gs_ordered_find(&twin->copies, compare_dots, dot);
+    const struct copy *copy = gs_ordered_find(&twin->copies, gs_dot_order, dot);
     return gs_list_find(list, dot, ret_index) || (copy != NULL && gs_list_find(list, &copy->original, ret_index));
 }
 
@@ -57,7 +53,7 @@ void gs_rerun_list(struct gs_rerun *run, const struct gs_change *change) {
             gs_list_at(list, index, &dots[again.dot_count++]);
         }
     }
-    qsort(dots, again.dot_count, sizeof *dots, compare_dots);
+    qsort(dots, again.dot_count, sizeof *dots, gs_dot_order);
     if (change->kind == GS_OP_INSERT || again.dot_count > 0) {
         gs_rerun_emit(run, NULL, &again);
     }
@@ -90,10 +86,10 @@ static void find_originals(struct gs_rerun *run, const struct gs_list *real, con
         const bool is_own =
             copy.dot.at.seq == run->entry->delta->seq && gs_origin_equal(&copy.dot.origin, &run->entry->delta->origin);
         if ((is_own || run->event->is_exact) && partners[i] != UINT32_MAX && !gs_list_find(list, &copy.dot, &index) &&
-            gs_ordered_find(&twin->copies, compare_dots, &copy.dot) == NULL) {
+            gs_ordered_find(&twin->copies, gs_dot_order, &copy.dot) == NULL) {
             gs_list_at(list, partners[i], &copy.original);
             struct copy *kept = gs_arena_copy(&twin->copies_arena, &copy, sizeof copy);
-            error = kept != NULL ? gs_ordered_insert(&twin->copies, NULL, compare_dots, kept, kept) : GS_ENOMEM;
+            error = kept != NULL ? gs_ordered_insert(&twin->copies, NULL, gs_dot_order, kept, kept) : GS_ENOMEM;
         }
     }
     gs_twin_check(twin, error);
@@ -107,7 +103,7 @@ void gs_rerun_find_originals(struct gs_rerun *run) {
         const struct gs_change *change = &delta->changes[i];
         const gs_dot dot = {.origin = delta->origin, .at = {delta->seq, change->index}};
         const bool is_unknown =
-            change->kind == GS_OP_INSERT && !gs_ordered_find(&run->twin->copies, compare_dots, &dot);
+            change->kind == GS_OP_INSERT && !gs_ordered_find(&run->twin->copies, gs_dot_order, &dot);
         if ((is_unknown || (run->event->is_exact && change->kind == GS_OP_DELETE)) &&
             gs_path_compare(done, &change->path) != 0) {
             done = &change->path;

@@ -241,14 +241,10 @@ struct race {
     const struct gs_change *change;
 };
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static int add_restored(void *context, const gs_origin *origin, gs_point at) {
     struct race *race = context;
     const struct restored restored = {{.origin = *origin, .at = at}, &race->change->path};
-    add_once(race->twin, &race->restored, compare_dots, &restored, sizeof restored);
+    add_once(race->twin, &race->restored, gs_dot_order, &restored, sizeof restored);
     return race->twin->error;
 }
 
@@ -256,7 +252,7 @@ static int review_superseded(void *context, const gs_origin *origin, gs_point at
     const struct race *race = context;
     const struct gs_path *path = &race->change->path;
     const struct restored *found =
-        gs_ordered_find(&race->restored, compare_dots, &(gs_dot){.origin = *origin, .at = at});
+        gs_ordered_find(&race->restored, gs_dot_order, &(gs_dot){.origin = *origin, .at = at});
     if (found != NULL) {
         add_place(race->twin, found->path->depth > path->depth ? found->path : path, find_reason(race->change));
     }

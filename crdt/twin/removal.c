@@ -13,12 +13,8 @@ struct dots {
     uint32_t count;
 };
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static bool has_dot(struct dots dots, const gs_dot *dot) {
-    return dots.count > 0 && bsearch(dot, dots.items, dots.count, sizeof *dot, compare_dots) != NULL;
+    return dots.count > 0 && bsearch(dot, dots.items, dots.count, sizeof *dot, gs_dot_order) != NULL;
 }
 
 /* The history does not say whether an older base had a value that only the twin shows. It is taken to have had it if it

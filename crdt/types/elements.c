@@ -258,10 +258,6 @@ static uint32_t copy_dots(const struct gs_ordered *elements, gs_dot *to, uint32_
     return copied;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 int gs_elements_collect(const struct gs_ordered *first, const struct gs_ordered *second,
                         struct gs_collecting *collecting, struct gs_cleared *ret_cleared) {
     uint32_t all = count_dots(first) + (second ? count_dots(second) : 0);
@@ -274,7 +270,7 @@ int gs_elements_collect(const struct gs_ordered *first, const struct gs_ordered 
     if (second) {
         copy_dots(second, dots + copied, count - copied);
     }
-    qsort(dots, count, sizeof(*dots), compare_dots);
+    qsort(dots, count, sizeof(*dots), gs_dot_order);
     ret_cleared->dots = dots;
     ret_cleared->dot_count = count;
     return 0;

@@ -145,10 +145,6 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
     return error;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static int collect(const union gs_store *store, struct gs_collecting *collecting, struct gs_cleared *ret_cleared) {
     const struct gs_sketch *sketch = read_store(store);
     gs_dot *dots = gs_arena_alloc(collecting->arena, ((size_t)sketch->count + 1) * sizeof(*dots));
@@ -158,7 +154,7 @@ static int collect(const union gs_store *store, struct gs_collecting *collecting
     for (uint32_t i = 0; i < sketch->count; i++) {
         dots[i] = gs_sketch_dot(sketch, &sketch->entries[i]);
     }
-    qsort(dots, sketch->count, sizeof(*dots), compare_dots);
+    qsort(dots, sketch->count, sizeof(*dots), gs_dot_order);
     ret_cleared->dots = dots;
     ret_cleared->dot_count = gs_collecting_take(collecting, sketch->count, GS_COLLECTED_DOT);
     return 0;
@@ -167,7 +163,7 @@ static int collect(const union gs_store *store, struct gs_collecting *collecting
 static bool is_not_cleared(const void *context, const struct gs_sketch_entry *entry, const gs_dot *dot) {
     const struct gs_cleared *cleared = context;
     (void)entry;
-    return !bsearch(dot, cleared->dots, cleared->dot_count, sizeof(*dot), compare_dots);
+    return !bsearch(dot, cleared->dots, cleared->dot_count, sizeof(*dot), gs_dot_order);
 }
 
 static int clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory) {

@@ -251,10 +251,6 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
     return delete_dots(store->list, applying->memory, change->dots, change->dot_count, own);
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static bool is_sorted(const gs_dot *dots, uint32_t count) {
     bool sorted = true;
     for (uint32_t i = 1; i < count && sorted; i++) {
@@ -265,7 +261,7 @@ static bool is_sorted(const gs_dot *dots, uint32_t count) {
 
 static void sort_dots(gs_dot *dots, uint32_t count) {
     if (!is_sorted(dots, count)) { /* what was typed from left to right is */
-        qsort(dots, count, sizeof(*dots), compare_dots);
+        qsort(dots, count, sizeof(*dots), gs_dot_order);
     }
 }
 

@@ -49,10 +49,6 @@ static int compare_target(const void *key, const void *item) {
     return gs_dot_compare(key, &((const struct gs_log_entry *)item)->place.dot) <= 0 ? -1 : 1;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 static size_t record_size(unsigned role, size_t length) {
     return sizeof(struct gs_log_entry) + (role != GS_LOG_APPENDED ? sizeof(gs_dot) : 0) + length;
 }
@@ -321,7 +317,7 @@ static void push_dot(struct dot_list *list, const struct gs_log_entry *record) {
 
 static const gs_dot *sort_dots(struct dot_list *list, uint32_t *ret_count) {
     if (list->dots) {
-        qsort(list->dots, list->count, sizeof(gs_dot), compare_dots);
+        qsort(list->dots, list->count, sizeof(gs_dot), gs_dot_order);
         *ret_count = list->count;
     }
     return list->dots;
@@ -522,7 +518,7 @@ static bool covers_oldest(const struct gs_log_store *log, const gs_dot *dots, ui
     const struct gs_log_entry *entry = entry_at(log, 0);
     bool covers = entry != NULL;
     for (const struct gs_log_entry *copy = NULL; covers && (copy = next_copy(log, entry, copy));) {
-        covers = bsearch(gs_log_record_dot(copy), dots, count, sizeof(*dots), compare_dots) != NULL;
+        covers = bsearch(gs_log_record_dot(copy), dots, count, sizeof(*dots), gs_dot_order) != NULL;
     }
     return covers;
 }

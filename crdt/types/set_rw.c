@@ -363,10 +363,6 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
     return error;
 }
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 int gs_set_rw_plan_purge(const union gs_store *store, struct gs_arena *arena, struct gs_change *purge) {
     struct gs_removals_cursor cursor = {.removals = &read_store(store)->packed};
     gs_dot *dots = gs_arena_alloc(arena, (cursor.removals->count + (size_t)1) * sizeof(*dots));
@@ -377,7 +373,7 @@ int gs_set_rw_plan_purge(const union gs_store *store, struct gs_arena *arena, st
     for (struct gs_removal removal; gs_removals_next(&cursor, &removal);) {
         dots[count++] = removal.dot;
     }
-    qsort(dots, count, sizeof(*dots), compare_dots);
+    qsort(dots, count, sizeof(*dots), gs_dot_order);
     for (uint32_t i = 0; i + KEPT_REMOVES < count && purge->dot_count < 2 * GS_PURGE_DOTS_MAX; i++) {
         if (gs_origin_equal(&dots[i].origin, &dots[i + KEPT_REMOVES].origin)) {
             dots[purge->dot_count++] = dots[i];
@@ -403,14 +399,14 @@ static int collect(const union gs_store *store, struct gs_collecting *collecting
     for (struct gs_removal removal; ret_cleared->dot_count < count && gs_removals_next(&cursor, &removal);) {
         dots[ret_cleared->dot_count++] = removal.dot;
     }
-    qsort(dots, count, sizeof(*dots), compare_dots);
+    qsort(dots, count, sizeof(*dots), gs_dot_order);
     ret_cleared->dots = dots;
     return 0;
 }
 
 static bool is_spared(const void *context, const gs_dot *dot) {
     const struct gs_cleared *cleared = context;
-    return cleared->dot_count == 0 || !bsearch(dot, cleared->dots, cleared->dot_count, sizeof(*dot), compare_dots);
+    return cleared->dot_count == 0 || !bsearch(dot, cleared->dots, cleared->dot_count, sizeof(*dot), gs_dot_order);
 }
 
 static int clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory) {

@@ -3,17 +3,13 @@
 
 #include <stdlib.h>
 
-static int compare_dots(const void *a, const void *b) {
-    return gs_dot_compare(a, b);
-}
-
 void gs_sketch_subtract(struct gs_sketch *sketch, uint32_t cell, const gs_dot *dots, uint32_t count) {
     uint32_t here = 0;
     uint32_t first = gs_sketch_find(sketch, cell, &here);
     uint32_t kept = first;
     for (uint32_t i = first; i < first + here; i++) {
         gs_dot dot = gs_sketch_dot(sketch, &sketch->entries[i]);
-        if (count == 0 || !bsearch(&dot, dots, count, sizeof(dot), compare_dots)) {
+        if (count == 0 || !bsearch(&dot, dots, count, sizeof(dot), gs_dot_order)) {
             sketch->entries[kept++] = sketch->entries[i];
         }
     }
