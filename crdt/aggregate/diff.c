@@ -92,9 +92,7 @@ static int diff_member(struct diffing *diffing, const struct gs_map_members *mem
 /* Both sides are sorted by name: one pass. */
 static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struct gs_slice object,
                     const struct gs_path *path) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, object.bytes, object.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(object);
     uint32_t left = gs_read_map(&reader, UINT32_MAX);
     struct gs_map_members members = gs_map_members_begin(map, path->depth == 0);
     bool has_member = gs_map_members_next(&members);

@@ -110,12 +110,8 @@ static int read_array(const struct gs_field *field, struct gs_arena *arena, stru
     struct gs_slice shown = gs_slice_make(value.bytes, value.length);
     int error = value.failed != 0 ? GS_ENOMEM : gs_value_kind(shown) == GS_KIND_ARRAY ? 0 : GS_ETYPE;
     if (error == 0) {
-        const void *copy = gs_arena_copy(arena, shown.bytes, shown.length);
-        struct gs_reader reader;
-        gs_reader_init(&reader, value.bytes, value.length);
-        collection->array = gs_slice_make(copy, shown.length);
-        collection->total = gs_read_array(&reader, UINT32_MAX);
-        error = copy ? 0 : GS_ENOMEM;
+        collection->total = gs_value_count(shown);
+        error = gs_value_keep(&value, arena, &collection->array);
     }
     gs_buffer_close(&value);
     return error;
@@ -153,9 +149,7 @@ static int open_collection(const struct gs_aggregate *aggregate, const struct gs
 
 /* Writes `count` elements, which must exist, starting at `from`. */
 static void write_array(struct gs_slice array, uint32_t from, uint32_t count, struct gs_buffer *out) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, array.bytes, array.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(array);
     (void)gs_read_array(&reader, UINT32_MAX);
     for (uint32_t i = 0; i < from + count; i++) {
         struct gs_slice value = gs_skip_value(&reader);

@@ -226,10 +226,8 @@ static int read_expire(const struct gs_asked *asked, struct gs_op *op) {
     gs_write_map(&map, 1);
     gs_write_str(&map, name, strlen(name));
     gs_buffer_append(&map, value.bytes, value.length);
-    const void *copy = map.failed ? NULL : gs_arena_copy(gs_asked_arena(asked), map.bytes, map.length);
-    op->value = gs_slice_make(copy, copy ? map.length : 0);
-    gs_buffer_close(&map);
-    return copy ? 0 : gs_asked_refuse(asked, GS_ENOMEM, "", gs_error_message(GS_ENOMEM));
+    const int error = gs_value_keep(&map, gs_asked_arena(asked), &op->value);
+    return error == 0 ? 0 : gs_asked_refuse(asked, error, "", gs_error_message(error));
 }
 
 static void write_expire(const struct gs_op *op, struct gs_buffer *out) {
@@ -274,9 +272,7 @@ int gs_preparing_expire(struct gs_preparing *preparing, const struct gs_op *op) 
     ms = seconds.length > 0 ? gs_hlc_ms(preparing->stamp->clock) + (uint64_t)count * 1000 : ms;
     struct gs_buffer number = {0};
     gs_write_uint(&number, ms);
-    const void *value = number.failed ? NULL : gs_arena_copy(preparing->arena, number.bytes, number.length);
-    size_t length = number.length;
-    gs_buffer_close(&number);
-    const struct gs_op set = {.kind = GS_OP_SET, .path = gs_expiry_path, .value = gs_slice_make(value, length)};
-    return value ? gs_preparing_resolve(preparing, &set) : GS_ENOMEM;
+    struct gs_op set = {.kind = GS_OP_SET, .path = gs_expiry_path};
+    const int error = gs_value_keep(&number, preparing->arena, &set.value);
+    return error != 0 ? error : gs_preparing_resolve(preparing, &set);
 }

@@ -39,10 +39,7 @@ static int push_create(struct inverting *inverting, const struct gs_path *path, 
 static int past_value(const struct gs_field *past, struct gs_arena *arena, struct gs_slice *ret_value) {
     struct gs_buffer value = {.memory = arena->memory};
     gs_field_ops(past)->write_value(&past->store, &value);
-    const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(arena, value.bytes, value.length);
-    *ret_value = gs_slice_make(bytes, value.length);
-    gs_buffer_close(&value);
-    return bytes ? 0 : GS_ENOMEM;
+    return gs_value_keep(&value, arena, ret_value);
 }
 
 /* A diff takes 3 and 3.0 for the same number, so a field that differs only in that way is written anew. */

@@ -38,9 +38,7 @@ static bool read_index(struct gs_slice name, uint32_t *ret_index) {
 
 /* The member `name` of a map or the element `index` of an array; empty if there is none. */
 static struct gs_slice find_part(struct gs_slice value, struct gs_slice name, uint32_t index) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(value);
     bool is_map = !gs_is_array(value);
     uint32_t count = is_map ? gs_read_map(&reader, UINT32_MAX) : gs_read_array(&reader, UINT32_MAX);
     for (uint32_t i = 0; i < count; i++) {

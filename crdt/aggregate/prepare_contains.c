@@ -28,10 +28,8 @@ static uint64_t mix(uint64_t hash, const void *bytes, size_t length) {
 
 /* Values that gs_value_same takes for the same have the same hash: a whole number is hashed as an integer. */
 static uint64_t hash_value(struct gs_slice value) {
-    struct gs_reader reader;
     uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(value);
     while (reader.error == 0 && reader.at < reader.end) {
         enum gs_kind kind = gs_peek_kind(&reader);
         int64_t whole = 0;

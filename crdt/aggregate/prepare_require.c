@@ -50,10 +50,8 @@ static int read_require(const struct gs_asked *asked, struct gs_op *op) {
             gs_buffer_append(&map, value.bytes, value.length);
         }
     }
-    const void *copy = map.failed ? NULL : gs_arena_copy(gs_asked_arena(asked), map.bytes, map.length);
-    op->value = gs_slice_make(copy, copy ? map.length : 0);
-    gs_buffer_close(&map);
-    return copy ? 0 : gs_asked_refuse(asked, GS_ENOMEM, "", gs_error_message(GS_ENOMEM));
+    const int error = gs_value_keep(&map, gs_asked_arena(asked), &op->value);
+    return error == 0 ? 0 : gs_asked_refuse(asked, error, "", gs_error_message(error));
 }
 
 static void write_require(const struct gs_op *op, struct gs_buffer *out) {
@@ -128,9 +126,7 @@ static struct gs_slice read_value(struct subject *subject) {
 
 /* An element of an array, or the name of a member of an object. */
 static bool is_in(struct gs_slice shown, struct gs_slice wanted) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, shown.bytes, shown.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(shown);
     bool is_map = gs_value_kind(shown) == GS_KIND_MAP;
     uint32_t left = is_map               ? gs_read_map(&reader, UINT32_MAX)
                     : gs_is_array(shown) ? gs_read_array(&reader, UINT32_MAX)
@@ -189,11 +185,7 @@ static bool equals(struct subject *subject, struct gs_slice wanted) {
         return root_equals(subject, wanted);
     }
     if (ops) { /* a collection of another size is not written */
-        struct gs_reader reader;
-        gs_reader_init(&reader, wanted.bytes, wanted.length);
-        uint32_t count = gs_is_scalar(wanted)  ? UINT32_MAX
-                         : gs_is_array(wanted) ? gs_read_array(&reader, UINT32_MAX)
-                                               : gs_read_map(&reader, UINT32_MAX);
+        uint32_t count = gs_is_scalar(wanted) ? UINT32_MAX : gs_value_count(wanted);
         if (count != ops->entries->count(&subject->at.field->store)) {
             return false;
         }

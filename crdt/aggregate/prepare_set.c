@@ -24,9 +24,7 @@ static int list_surplus(struct gs_preparing *preparing, const struct gs_dot_map 
     if (!names) {
         return GS_ENOMEM;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, object.bytes, object.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(object);
     uint32_t keys_left = gs_read_map(&reader, UINT32_MAX);
     struct gs_slice key = {0};
     bool has_key = false;
@@ -121,9 +119,7 @@ enum newness {
  * presence would vanish in between, and a field of another type under its name would then be in the way. */
 static int set_members(struct gs_preparing *preparing, const struct gs_path *path, const struct gs_dot_map *map,
                        struct gs_slice object, enum newness newness) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, object.bytes, object.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(object);
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     if (count > 0 && path->depth == GS_PATH_DEPTH_MAX) {
         return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,
@@ -260,14 +256,6 @@ static int set_new(struct gs_preparing *preparing, const struct gs_path *path, c
     return error != 0 || !created_first ? error : gs_preparing_set(preparing, path, value, true);
 }
 
-/* A register's value travels to peers that read it with gs_read_value. */
-static bool fits_register(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    gs_read_value(&reader);
-    return gs_reader_finish(&reader) == 0;
-}
-
 static int set_new_member(struct gs_preparing *preparing, const struct gs_path *path, struct gs_slice value) {
     const struct gs_schema_field *wanted = gs_schema_find(preparing->stamp->schema, path);
     const enum gs_kind kind = gs_value_kind(value);
@@ -277,7 +265,7 @@ static int set_new_member(struct gs_preparing *preparing, const struct gs_path *
     }
     const bool is_one_change = type == GS_TYPE_COUNTER ? kind == GS_KIND_INT
                                                        : type == GS_TYPE_REGISTER && kind != GS_KIND_MAP &&
-                                                             (kind != GS_KIND_ARRAY || fits_register(value));
+                                                             (kind != GS_KIND_ARRAY || gs_value_is_readable(value));
     if (!is_one_change) {
         return gs_preparing_set(preparing, path, value, true);
     }
@@ -307,7 +295,7 @@ int gs_preparing_set(struct gs_preparing *preparing, const struct gs_path *path,
     if (is_map) {
         return set_map(preparing, path, &place, value, in_document);
     }
-    if (!fits_register(value)) {
+    if (!gs_value_is_readable(value)) {
         return gs_preparing_fail(preparing, GS_EDEPTH, "/value", path,
                                  "is set to a value nested deeper than 16 levels");
     }

@@ -76,16 +76,11 @@ int gs_timer_make_set(const struct gs_timer *timer, struct gs_arena *arena, stru
     gs_write_str(&buffer, timer->action.bytes, timer->action.length);
     gs_write_str(&buffer, timer->player.bytes, timer->player.length);
     gs_buffer_append(&buffer, timer->args.bytes, timer->args.length);
-    const struct gs_slice value =
-        gs_slice_make(buffer.failed == 0 ? gs_arena_copy(arena, buffer.bytes, buffer.length) : NULL, buffer.length);
-    gs_buffer_close(&buffer);
-    if (value.bytes == NULL) {
+    struct gs_slice value;
+    if (gs_value_keep(&buffer, arena, &value) != 0) {
         return GS_ENOMEM;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    gs_read_value(&reader);
-    const int error = gs_reader_finish(&reader) != 0 ? GS_EDEPTH : gs_timer_make_unset(timer->key, arena, ret_op);
+    const int error = gs_value_is_readable(value) ? gs_timer_make_unset(timer->key, arena, ret_op) : GS_EDEPTH;
     if (error == 0) {
         ret_op->kind = GS_OP_SET;
         ret_op->value = value;

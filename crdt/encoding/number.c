@@ -21,6 +21,34 @@ bool gs_is_number(struct gs_slice value) {
     return gs_is_integer(value) || (value.length > 0 && gs_value_kind(value) == GS_KIND_DOUBLE);
 }
 
+bool gs_is_filled_array(struct gs_slice value) {
+    return gs_is_array(value) && value.length > 1;
+}
+
+bool gs_value_is_readable(struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    gs_read_value(&reader);
+    return gs_reader_finish(&reader) == 0;
+}
+
+uint32_t gs_value_count(struct gs_slice value) {
+    struct gs_reader reader;
+    gs_reader_init(&reader, value.bytes, value.length);
+    return gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&reader, UINT32_MAX)
+           : gs_is_array(value)                ? gs_read_array(&reader, UINT32_MAX)
+                                               : 0;
+}
+
+int gs_value_keep(struct gs_buffer *buffer, struct gs_arena *arena, struct gs_slice *ret_value) {
+    const uint8_t *bytes = buffer->failed ? NULL : gs_arena_copy(arena, buffer->bytes, buffer->length);
+    if (bytes) {
+        *ret_value = gs_slice_make(bytes, buffer->length);
+    }
+    gs_buffer_close(buffer);
+    return bytes ? 0 : GS_ENOMEM;
+}
+
 bool gs_text_read(struct gs_slice value, struct gs_slice *ret_text) {
     struct gs_reader reader;
     gs_reader_init(&reader, value.bytes, value.length);
@@ -87,17 +115,12 @@ int gs_whole_settle(struct gs_slice value, struct gs_arena *arena, struct gs_sli
     }
     struct gs_buffer encoded = {.memory = arena->memory};
     gs_write_int(&encoded, integer);
-    const uint8_t *bytes = encoded.failed ? NULL : gs_arena_copy(arena, encoded.bytes, encoded.length);
-    *ret_value = gs_slice_make(bytes, encoded.length);
-    gs_buffer_close(&encoded);
-    return bytes ? 0 : GS_ENOMEM;
+    return gs_value_keep(&encoded, arena, ret_value);
 }
 
 int gs_whole_normalize(struct gs_slice value, struct gs_arena *arena, struct gs_slice *ret_value) {
     struct gs_buffer out = {.memory = arena->memory};
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(value);
     while (reader.error == 0 && reader.at != reader.end) {
         const enum gs_kind kind = gs_peek_kind(&reader);
         if (kind == GS_KIND_MAP) {
@@ -114,25 +137,18 @@ int gs_whole_normalize(struct gs_slice value, struct gs_arena *arena, struct gs_
             }
         }
     }
-    const uint8_t *bytes = out.failed ? NULL : gs_arena_copy(arena, out.bytes, out.length);
-    *ret_value = bytes ? gs_slice_make(bytes, out.length) : *ret_value;
-    gs_buffer_close(&out);
-    return bytes ? 0 : GS_ENOMEM;
+    return gs_value_keep(&out, arena, ret_value);
 }
 
 bool gs_value_same(struct gs_slice a, struct gs_slice b) {
-    struct gs_reader x;
-    struct gs_reader y;
     if (gs_slice_compare(a, b) == 0) {
         return true;
     }
     if (!gs_is_number(a) && gs_is_scalar(a)) {
         return false;
     }
-    gs_reader_init(&x, a.bytes, a.length);
-    gs_reader_init(&y, b.bytes, b.length);
-    x.nodes_left = UINT32_MAX;
-    y.nodes_left = UINT32_MAX;
+    struct gs_reader x = gs_value_open(a);
+    struct gs_reader y = gs_value_open(b);
     /* Values one after the other, as they are encoded: a collection's members follow it. */
     for (uint64_t left = 1; left > 0 && x.error == 0 && y.error == 0; left--) {
         enum gs_kind kind = gs_peek_kind(&x);

@@ -1,4 +1,5 @@
 #include "crdt/base/integer_text.h"
+#include "crdt/encoding/number.h"
 
 #include <globalstate/json.h>
 
@@ -201,9 +202,7 @@ static bool write_node(struct gs_reader *reader, struct gs_buffer *out, struct o
 }
 
 void gs_json_write(struct gs_slice value, struct gs_buffer *out) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX; /* a whole state may be a value, and it was checked */
+    struct gs_reader reader = gs_value_open(value);
     struct open_container open[DEPTH_MAX];
     size_t depth = 0;
     do {
@@ -229,9 +228,7 @@ void gs_json_write(struct gs_slice value, struct gs_buffer *out) {
 }
 
 struct gs_slice gs_map_get(struct gs_slice map, const char *key) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, map.bytes, map.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(map);
     struct gs_slice wanted = gs_slice_make(key, strlen(key));
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     for (uint32_t i = 0; i < count && reader.error == 0; i++) {

@@ -6,6 +6,7 @@
  *
  * The archive is a sequence of runs in MessagePack. Each has its author and flags, the distance of its seq from that of
  * the previous run, its index and its length. Its anchor follows, as an author, a distance and an index. */
+#include "crdt/encoding/number.h"
 #include "crdt/list/impl.h"
 
 #include <globalstate/codec.h>
@@ -291,10 +292,8 @@ int gs_list_flatten(const struct gs_list *list, struct gs_memory *memory, struct
         gs_list_close_flat(&flat, memory);
         return GS_ENOMEM;
     }
-    struct gs_reader reader;
     uint64_t seq = 0;
-    gs_reader_init(&reader, list->archive.bytes, list->archive.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(list->archive);
     for (uint32_t i = 0; i < list->archive.count; i++) {
         struct gs_list_anchor anchor;
         const struct gs_span span = read_run(list, &reader, &seq, &anchor);

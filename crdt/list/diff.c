@@ -39,9 +39,7 @@ static int read_list(struct gs_arena *arena, const struct gs_list *list, struct 
 }
 
 static int read_both(struct diffing *diffing, const struct gs_list *list, struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX; /* what a past state shows may be larger than what one op brings */
+    struct gs_reader reader = gs_value_open(value);
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
     if (read_list(diffing->arena, list, &diffing->old) != 0 || allocate(diffing->arena, count, &diffing->new) != 0) {
         return GS_ENOMEM;

@@ -13,13 +13,6 @@ static uint64_t mix(uint64_t hash, uint64_t word) {
     return hash ^ hash >> 32;
 }
 
-static struct gs_reader open_value(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
-    return reader;
-}
-
 static uint64_t mix_scalar(uint64_t hash, struct gs_slice scalar) {
     int64_t whole = 0;
     if (gs_whole_read(scalar, &whole)) {
@@ -32,7 +25,7 @@ static uint64_t mix_scalar(uint64_t hash, struct gs_slice scalar) {
 }
 
 uint64_t gs_value_hash(struct gs_slice value) {
-    struct gs_reader reader = open_value(value);
+    struct gs_reader reader = gs_value_open(value);
     uint64_t hash = UINT64_MAX;
     while (reader.error == 0 && reader.at != reader.end) {
         const enum gs_kind kind = gs_peek_kind(&reader);
@@ -61,14 +54,14 @@ static bool advance(struct members *members) {
 
 /* Unrelated values often share a member such as "read":false. */
 static bool is_flag(struct gs_slice value) {
-    struct gs_reader reader = open_value(value);
+    struct gs_reader reader = gs_value_open(value);
     (void)gs_read_bool(&reader);
     return reader.error == 0;
 }
 
 uint32_t gs_value_likeness(struct gs_slice a, struct gs_slice b) {
-    struct members x = {.reader = open_value(a)};
-    struct members y = {.reader = open_value(b)};
+    struct members x = {.reader = gs_value_open(a)};
+    struct members y = {.reader = gs_value_open(b)};
     uint32_t common = 0;
     (void)gs_read_map(&x.reader, UINT32_MAX);
     (void)gs_read_map(&y.reader, UINT32_MAX);

@@ -68,9 +68,7 @@ static int order(const void *a, const void *b) {
 /* The members of a canonical map, in the arena, with room for all names of the schema's renamed fields. */
 static struct entry *list_members(const struct gs_schema *schema, struct gs_slice map, struct gs_arena *arena,
                                   uint32_t *ret_count) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, map.bytes, map.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(map);
     uint32_t count = gs_read_map(&reader, UINT32_MAX);
     struct entry *list =
         gs_arena_alloc(arena, (count + (size_t)schema->rename_count * GS_SCHEMA_NAMES_MAX) * sizeof(*list));
@@ -150,15 +148,13 @@ int gs_schema_store_document(const struct gs_schema *schema, const struct gs_agg
             error = settle(rename, rename->names[j], seen, list, &count, problem);
         }
     }
-    struct gs_buffer out = {0};
-    if (error == 0) {
-        write_members(list, count, &out);
-        const void *copy = out.failed ? NULL : gs_arena_copy(arena, out.bytes, out.length);
-        *document = gs_slice_make(copy, copy ? out.length : 0);
-        error = copy ? gs_schema_drop_nulls(schema, &(struct gs_path){0}, arena, document) : GS_ENOMEM;
+    if (error != 0) {
+        return error;
     }
-    gs_buffer_close(&out);
-    return error;
+    struct gs_buffer out = {0};
+    write_members(list, count, &out);
+    error = gs_value_keep(&out, arena, document);
+    return error != 0 ? error : gs_schema_drop_nulls(schema, &(struct gs_path){0}, arena, document);
 }
 
 /* Each name that has no member gets the value of the first name that has one, as in gs_rename_resolve. */

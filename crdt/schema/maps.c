@@ -1,6 +1,7 @@
 #include "crdt/schema/maps.h"
 
 #include "crdt/dots/root.h"
+#include "crdt/encoding/number.h"
 
 #include <globalstate/json.h>
 #include <globalstate/map_keys.h>
@@ -31,10 +32,8 @@ static void write_kept(const struct gs_schema *schema, struct gs_slice names[GS_
         return;
     }
     struct gs_buffer members = {};
-    struct gs_reader reader;
     uint32_t count = 0;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(value);
     for (uint32_t left = gs_read_map(&reader, UINT32_MAX); left > 0 && reader.error == 0; left--) {
         names[depth] = gs_read_str(&reader, SIZE_MAX);
         const struct gs_slice member = gs_skip_value(&reader);

@@ -214,10 +214,5 @@ int gs_schema_links(const struct gs_schema *schema, struct gs_arena *arena, stru
         gs_write_str(&map, links[i].name.bytes, links[i].name.length);
         gs_write_str(&map, links[i].stored.bytes, links[i].stored.length);
     }
-    const void *copy = map.failed ? NULL : gs_arena_copy(arena, map.bytes, map.length);
-    if (copy) {
-        *ret_links = gs_slice_make(copy, map.length);
-    }
-    gs_buffer_close(&map);
-    return copy ? 0 : GS_ENOMEM;
+    return gs_value_keep(&map, arena, ret_links);
 }

@@ -37,10 +37,8 @@ static size_t count_bytes(struct measuring *measuring, struct gs_slice value) {
 /* The characters of all strings and names in an array or object. Every nested value counts at least one, so that the
  * result also bounds the size. */
 static size_t count_nested_characters(struct gs_slice value) {
-    struct gs_reader reader;
     size_t count = 0;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(value);
     while (reader.error == 0 && reader.at != reader.end) {
         const enum gs_kind kind = gs_peek_kind(&reader);
         if (kind == GS_KIND_ARRAY) {
@@ -80,9 +78,7 @@ static void add_value(struct measuring *measuring, struct gs_slice value, struct
 }
 
 static void add_elements(struct measuring *measuring, struct gs_slice array, struct excess *excess) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, array.bytes, array.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(array);
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0; left--) {
         add_value(measuring, gs_skip_value(&reader), excess);
     }

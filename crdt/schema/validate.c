@@ -95,14 +95,6 @@ static void show(struct gs_slice value, char ret_text[SHOWN_MAX + 4]) {
     gs_buffer_close(&json);
 }
 
-static uint32_t count_elements(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    return gs_value_kind(value) == GS_KIND_MAP ? gs_read_map(&reader, UINT32_MAX)
-           : gs_is_array(value)                ? gs_read_array(&reader, UINT32_MAX)
-                                               : 0;
-}
-
 static bool is_of_kind(struct gs_slice value, enum gs_schema_value wanted) {
     switch (wanted) {
     case GS_SCHEMA_STRING:
@@ -437,7 +429,7 @@ static int read_side(const struct validation *validation, struct gs_preview *pre
         if (type < 0 || value->failed) {
             return GS_ENOMEM;
         }
-        *ret_size = count_elements(gs_slice_make(value->bytes, value->length));
+        *ret_size = gs_value_count(gs_slice_make(value->bytes, value->length));
     } else if (rule->max_size > 0 && preview) {
         return gs_preview_count_entries(preview, path, ret_size) == 0 ? type : GS_ENOMEM;
     } else if (rule->max_size > 0) {
@@ -457,7 +449,7 @@ static int read_field(const struct gs_schema_field *rule, const struct gs_field 
         return field->type;
     }
     gs_field_ops(field)->write_value(&field->store, value);
-    *ret_size = rule->max_size > 0 && !value->failed ? count_elements(gs_slice_make(value->bytes, value->length)) : 0;
+    *ret_size = rule->max_size > 0 && !value->failed ? gs_value_count(gs_slice_make(value->bytes, value->length)) : 0;
     return value->failed ? GS_ENOMEM : field->type;
 }
 
@@ -528,7 +520,7 @@ static int read_simple_result(struct validation *validation, const struct group 
     const bool is_first_write = !group->field && group->count == 1;
     if (is_first_write && first->kind == GS_OP_SET) {
         gs_buffer_append(&validation->after, first->value.bytes, first->value.length);
-        *ret_size = group->items->rule->max_size > 0 ? count_elements(first->value) : 0;
+        *ret_size = group->items->rule->max_size > 0 ? gs_value_count(first->value) : 0;
         return validation->after.failed ? GS_ENOMEM : type;
     }
     if (is_first_write && first->kind == GS_OP_INCREMENT && first->fresh) {

@@ -130,12 +130,10 @@ static bool lacks_entries(struct search *search, const struct gs_change *change,
 
 static bool lacks_any_element(struct search *search, const struct gs_path *path, const struct gs_field *own) {
     struct gs_buffer elements = {0};
-    struct gs_reader reader;
     bool any = false;
     (void)gs_aggregate_field(search->reference->merged, path, &elements);
     gs_twin_check(search->twin, elements.failed);
-    gs_reader_init(&reader, elements.bytes, elements.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(elements);
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && !any && reader.error == 0; left--) {
         any = !has_entry(search->twin, own, NULL, gs_skip_value(&reader));
     }

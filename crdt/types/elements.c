@@ -397,9 +397,7 @@ static int read_scalars(struct gs_slice value, struct gs_arena *arena, struct gs
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
         return GS_ETYPE;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX; /* what a past state shows may be larger than what one op brings */
+    struct gs_reader reader = gs_value_open(value);
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
     struct gs_slice *scalars = gs_arena_alloc(arena, ((size_t)count + 1) * sizeof(*scalars));
     if (!scalars) {

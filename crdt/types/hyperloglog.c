@@ -213,10 +213,9 @@ struct gs_slice gs_observation_write(struct gs_observation observation, struct g
     gs_write_array(&value, 2);
     gs_write_uint(&value, observation.cell);
     gs_write_uint(&value, observation.rank);
-    const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(arena, value.bytes, value.length);
-    size_t length = value.length;
-    gs_buffer_close(&value);
-    return gs_slice_make(bytes, length);
+    struct gs_slice kept = {0};
+    (void)gs_value_keep(&value, arena, &kept);
+    return kept;
 }
 
 static int push_register(struct gs_op_list *list, const struct gs_path *path, uint32_t cell, uint8_t rank) {

@@ -375,9 +375,7 @@ static int read_board(struct gs_slice value, struct gs_op_list *list, struct wan
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
         return GS_ETYPE;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX; /* the caller limits the size of the value */
+    struct gs_reader reader = gs_value_open(value);
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
     struct wanted *wanted = gs_arena_alloc(list->arena, ((size_t)count + 1) * sizeof(*wanted));
     if (!wanted) {
@@ -560,14 +558,9 @@ static int visit_member(const struct gs_member *member, const struct gs_path *pa
     for (uint32_t i = 0; i < count && error == 0; i++) {
         struct gs_buffer value = {.memory = memory};
         write_rival(member->name, entries[i], &value);
-        const uint8_t *bytes = value.failed ? NULL : gs_arena_copy(&arena, value.bytes, value.length);
-        values[i] = (struct gs_conflict_value){.op = "score",
-                                               .dot = entries[i]->dot,
-                                               .clock = entries[i]->clock,
-                                               .type = GS_TYPE_LEADERBOARD,
-                                               .value = gs_slice_make(bytes, value.length)};
-        error = bytes ? 0 : GS_ENOMEM;
-        gs_buffer_close(&value);
+        values[i] = (struct gs_conflict_value){
+            .op = "score", .dot = entries[i]->dot, .clock = entries[i]->clock, .type = GS_TYPE_LEADERBOARD};
+        error = gs_value_keep(&value, &arena, &values[i].value);
     }
     struct gs_conflict conflict = {
         .path = *path, .type = GS_TYPE_LEADERBOARD, .rule = "last_writer_wins", .count = count, .values = values};

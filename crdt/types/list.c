@@ -286,14 +286,6 @@ static int clear(union gs_store *store, const struct gs_cleared *cleared, struct
     return delete_dots(store->list, memory, cleared->dots, cleared->dot_count, true);
 }
 
-/* True if peers can read the change. */
-static bool is_readable(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    gs_read_value(&reader);
-    return gs_reader_finish(&reader) == 0;
-}
-
 /* 1 or GS_ENOMEM. */
 static int find_anchor(const struct gs_list *list, uint32_t index, struct gs_arena *arena,
                        const struct gs_list_anchor **ret_anchor) {
@@ -308,9 +300,9 @@ static int resolve(const union gs_store *store, const struct gs_op *op, const gs
     const struct gs_list *list = store ? store->list : NULL;
     uint64_t length = gs_list_length(list);
     if (op->kind == GS_OP_INSERT) {
-        return op->position > length     ? GS_ERANGE
-               : !is_readable(op->value) ? GS_EDEPTH
-                                         : find_anchor(list, (uint32_t)op->position, arena, &change->anchor);
+        return op->position > length              ? GS_ERANGE
+               : !gs_value_is_readable(op->value) ? GS_EDEPTH
+                                                  : find_anchor(list, (uint32_t)op->position, arena, &change->anchor);
     }
     if (op->ids) {
         uint32_t index = 0;
@@ -377,10 +369,6 @@ const struct gs_type_ops gs_type_list = {
     .diff = diff,
 };
 
-static bool is_filled_array(struct gs_slice value) {
-    return gs_is_array(value) && value.length > 1;
-}
-
 /* An integer from `least` on; `*ret_number` keeps what it is where the member is absent. */
 static int read_natural(const struct gs_asked *asked, const char *name, int64_t least, uint64_t *ret_number) {
     int64_t number = 0;
@@ -406,7 +394,7 @@ int gs_asked_values(const struct gs_asked *asked, struct gs_op *op) {
     if ((one.length > 0) == (many.length > 0)) {
         return gs_asked_refuse(asked, GS_EINVAL, "/value", "the op requires exactly one of \"value\" and \"values\"");
     }
-    if (many.length > 0 && !is_filled_array(many)) {
+    if (many.length > 0 && !gs_is_filled_array(many)) {
         return gs_asked_refuse(asked, GS_ETYPE, "/values", "\"values\" must be a non-empty array");
     }
     op->value = many;
@@ -472,7 +460,7 @@ const struct gs_kind_info gs_kind_insert = {
     .parts = GS_PART_VALUE | GS_PART_ANCHOR,
     .traits = GS_KIND_MARKS | GS_KIND_RUN | GS_KIND_NOT_IDEMPOTENT,
     .member = "values",
-    .fits = is_filled_array,
+    .fits = gs_is_filled_array,
     .form = &insert_form,
     .write_op = write_insert,
     .write_change = write_inserted,

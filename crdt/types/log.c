@@ -282,12 +282,10 @@ static int clear(union gs_store *store, const struct gs_cleared *cleared, struct
 
 /* 0, or GS_EDEPTH if peers could not read the values. */
 static int count_values(struct gs_slice values, uint32_t *ret_count) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, values.bytes, values.length);
-    gs_read_value(&reader);
-    if (gs_reader_finish(&reader) != 0) {
+    if (!gs_value_is_readable(values)) {
         return GS_EDEPTH;
     }
+    struct gs_reader reader;
     gs_reader_init(&reader, values.bytes, values.length);
     *ret_count = gs_read_array(&reader, UINT32_MAX);
     return 0;
@@ -421,10 +419,6 @@ const struct gs_type_ops gs_type_log = {
     .invert = gs_log_invert,
 };
 
-static bool is_filled_array(struct gs_slice value) {
-    return gs_is_array(value) && value.length > 1;
-}
-
 static int read_append(const struct gs_asked *asked, struct gs_op *op) {
     struct gs_slice keep = gs_asked_member(asked, "keep");
     int64_t limit = 0;
@@ -503,7 +497,7 @@ const struct gs_kind_info gs_kind_append = {
     .parts = GS_PART_DOTS | GS_PART_VALUE | GS_PART_KEEP,
     .traits = GS_KIND_MARKS | GS_KIND_RUN | GS_KIND_NOT_IDEMPOTENT,
     .member = "values",
-    .fits = is_filled_array,
+    .fits = gs_is_filled_array,
     .form = &form,
     .write_op = write_append,
     .write_change = write_appended,
@@ -545,7 +539,7 @@ const struct gs_kind_info gs_kind_restore = {
     .parts = GS_PART_DOTS | GS_PART_VALUE | GS_PART_KEEP | GS_PART_IDS,
     .traits = GS_KIND_MARKS | GS_KIND_RUN | GS_KIND_NOT_IDEMPOTENT,
     .member = "values",
-    .fits = is_filled_array,
+    .fits = gs_is_filled_array,
     .is_valid = has_valid_ids,
     .write_op = write_restore,
     .write_change = write_appended,

@@ -130,9 +130,7 @@ int gs_log_diff(const union gs_store *store, const struct gs_path *path, struct 
     if (!gs_is_array(value)) {
         return GS_ETYPE;
     }
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    reader.nodes_left = UINT32_MAX;
+    struct gs_reader reader = gs_value_open(value);
     const uint32_t count = gs_read_array(&reader, UINT32_MAX);
     struct deleting deleting = {.list = list, .path = path, .first = list->count};
     struct reading now = {.cursor = first_visible(store)};

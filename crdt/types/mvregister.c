@@ -121,20 +121,14 @@ static int apply(union gs_store *store, const struct gs_applying *applying) {
     return gs_store_fun_apply(store, applying, applying->clock, applying->change->value);
 }
 
-/* 0, or GS_EDEPTH if peers could not read the value: it nests too deep or has too many nodes. */
-static int check_readable(struct gs_slice value) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
-    gs_read_value(&reader);
-    return gs_reader_finish(&reader) != 0 ? GS_EDEPTH : 0;
-}
-
 static int resolve(const union gs_store *store, const struct gs_op *op, const gs_origin *writer, struct gs_arena *arena,
                    struct gs_change *change) {
     (void)writer;
     int error = op->kind != GS_OP_WRITE ? gs_value_wrap(op->value, arena, &change->value) : 0;
-    error = error != 0 ? error : check_readable(change->value);
-    return error != 0 ? error : gs_store_fun_resolve(store, arena, change);
+    if (error != 0) {
+        return error;
+    }
+    return gs_value_is_readable(change->value) ? gs_store_fun_resolve(store, arena, change) : GS_EDEPTH;
 }
 
 static int diff(const union gs_store *store, const struct gs_path *path, struct gs_slice value,

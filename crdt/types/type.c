@@ -299,8 +299,7 @@ int gs_op_list_push_integer(struct gs_op_list *list, enum gs_op_kind kind, const
                             int64_t integer) {
     struct gs_buffer encoded = {.memory = list->arena->memory};
     gs_write_int(&encoded, integer);
-    const uint8_t *bytes = encoded.failed ? NULL : gs_arena_copy(list->arena, encoded.bytes, encoded.length);
-    size_t length = encoded.length;
-    gs_buffer_close(&encoded);
-    return bytes ? gs_op_list_push(list, kind, path, gs_slice_make(bytes, length)) : GS_ENOMEM;
+    struct gs_slice value;
+    const int error = gs_value_keep(&encoded, list->arena, &value);
+    return error != 0 ? error : gs_op_list_push(list, kind, path, value);
 }
