@@ -13,16 +13,6 @@ struct diffing {
     struct gs_buffer json; /* scratch */
 };
 
-static int fail(struct diffing *diffing, int code, const struct gs_path *path, const char *message) {
-    struct gs_memory memory = {0};
-    struct gs_buffer text = {.memory = &memory};
-    gs_path_write(path, &text);
-    gs_buffer_byte(&text, 0);
-    gs_problem_set(diffing->problem, code, text.failed ? "" : (const char *)text.bytes, "%s", message);
-    gs_buffer_close(&text);
-    return code;
-}
-
 static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struct gs_slice object,
                     const struct gs_path *path);
 
@@ -38,15 +28,15 @@ static int diff_field(struct diffing *diffing, const struct gs_field *field, str
     }
     int error = gs_field_lead_to(field, path, value, &diffing->list);
     if (error == GS_ETYPE && diffing->list.reason[0]) {
-        return fail(diffing, error, path, diffing->list.reason);
+        return gs_path_fail(path, error, diffing->list.reason, diffing->problem);
     }
     if (error == GS_ETYPE) {
         char message[64] = "a ";
         strncat(message, gs_type_name(field->type), 16);
         strncat(message, " cannot hold this value", 32);
-        return fail(diffing, error, path, message);
+        return gs_path_fail(path, error, message, diffing->problem);
     }
-    return error == GS_EOVERFLOW ? fail(diffing, error, path, gs_error_message(error)) : error;
+    return error == GS_EOVERFLOW ? gs_path_fail(path, error, gs_error_message(error), diffing->problem) : error;
 }
 
 /* One name, at most one side of which is absent. */
@@ -62,7 +52,7 @@ static int diff_name(struct diffing *diffing, const struct gs_field *field, stru
     }
     int error = gs_path_append(path, name, diffing->list.arena, &below);
     if (error == 0 && (error = gs_path_check(&below)) != 0) {
-        return fail(diffing, error, path, gs_path_error_message(error));
+        return gs_path_fail(path, error, gs_path_error_message(error), diffing->problem);
     }
     if (error != 0) {
         return error;
@@ -113,7 +103,7 @@ static int diff_map(struct diffing *diffing, const struct gs_dot_map *map, struc
             left--;
         }
         if (reader.error != 0) {
-            return fail(diffing, GS_EINVAL, path, "the document is not a canonical value");
+            return gs_path_fail(path, GS_EINVAL, "the document is not a canonical value", diffing->problem);
         }
         int order = !has_key ? -1 : !has_member ? 1 : gs_slice_compare(members.name, key);
         error = order < 0   ? diff_name(diffing, NULL, members.name, NULL, path)
@@ -130,10 +120,10 @@ int gs_aggregate_diff(const struct gs_aggregate *aggregate, struct gs_slice docu
     struct diffing diffing = {.list = {.arena = arena}, .surplus = {.arena = arena}, .problem = problem};
     struct gs_path root = {0};
     if (gs_value_kind(document) != GS_KIND_MAP) {
-        return fail(&diffing, GS_ETYPE, &root, "an aggregate can only be replaced by an object");
+        return gs_path_fail(&root, GS_ETYPE, "an aggregate can only be replaced by an object", diffing.problem);
     }
     if (gs_map_get(document, GS_EXPIRY_NAME).length > 0) {
-        return fail(&diffing, GS_EPATH, &gs_expiry_path, gs_expiry_reserved);
+        return gs_path_fail(&gs_expiry_path, GS_EPATH, gs_expiry_reserved, diffing.problem);
     }
     int error = gs_aggregate_exists(aggregate) ? diff_map(&diffing, &aggregate->root, document, &root)
                                                : gs_op_list_push(&diffing.list, GS_OP_SET, &root, document);

@@ -17,15 +17,6 @@ struct inverting {
     const struct gs_inverse_guide *guide; /* or NULL */
 };
 
-static int fail(struct inverting *inverting, int code, const struct gs_path *path, const char *message) {
-    struct gs_buffer text = {0};
-    gs_path_write(path, &text);
-    gs_buffer_byte(&text, 0);
-    gs_problem_set(inverting->problem, code, text.failed ? "" : (const char *)text.bytes, "%s", message);
-    gs_buffer_close(&text);
-    return code;
-}
-
 static int push_unset(struct inverting *inverting, const struct gs_path *path) {
     return gs_op_list_push(&inverting->list, GS_OP_UNSET, path, (struct gs_slice){0});
 }
@@ -160,7 +151,7 @@ static int invert_field(struct inverting *inverting, const struct gs_dot_map *ma
         error = same_type ? lead_back(inverting, shown, past, path) : make_again(inverting, past, path);
     }
     return error == GS_EOVERFLOW || error == GS_ETYPE
-               ? fail(inverting, error, path, "cannot be restored by a single operation")
+               ? gs_path_fail(path, error, "cannot be restored by a single operation", inverting->problem)
                : error;
 }
 

@@ -142,6 +142,15 @@ void gs_path_write(const struct gs_path *path, struct gs_buffer *out) {
     }
 }
 
+int gs_path_fail(const struct gs_path *path, int code, const char *message, struct gs_problem *problem) {
+    struct gs_buffer text = {0};
+    gs_path_write(path, &text);
+    gs_buffer_byte(&text, 0);
+    gs_problem_set(problem, code, text.failed ? "" : (const char *)text.bytes, "%s", message);
+    gs_buffer_close(&text);
+    return code;
+}
+
 int gs_path_copy(const struct gs_path *path, struct gs_arena *arena, struct gs_path *ret_path) {
     struct gs_slice *names = gs_arena_copy(arena, path->names, path->depth * sizeof(*names));
     for (uint32_t i = 0; names && i < path->depth; i++) {

@@ -17,6 +17,8 @@ struct gs_slice gs_read_nested(struct gs_reader *reader);
 void gs_ops_write_head(int kind, const struct gs_path *path, struct gs_buffer *out);
 /* Name by name, a path before those that it begins: <0, 0, >0. */
 int gs_path_compare(const struct gs_path *left, const struct gs_path *right);
+/* Returns `code`, and describes it in `problem` with the path as the field. */
+int gs_path_fail(const struct gs_path *path, int code, const char *message, struct gs_problem *problem);
 
 /* Says what an error of gs_path_parse or gs_path_check means, with the limit. */
 const char *gs_path_error_message(int error);

@@ -23,15 +23,8 @@ struct reading {
 /* Rejects `member` of the current field. */
 static int reject(const struct reading *reading, int code, const char *member, const char *text) {
     struct gs_buffer place = {0};
-    gs_buffer_printf(&place, "%s/", reading->parent);
-    for (size_t i = 0; i < reading->pointer.length; i++) {
-        uint8_t byte = reading->pointer.bytes[i];
-        if (byte == '~' || byte == '/') {
-            gs_buffer_text(&place, byte == '~' ? "~0" : "~1");
-        } else {
-            gs_buffer_byte(&place, byte);
-        }
-    }
+    gs_buffer_text(&place, reading->parent);
+    gs_path_write(&(struct gs_path){.depth = 1, .names = &reading->pointer}, &place);
     gs_buffer_printf(&place, "%s%s", member[0] != '\0' ? "/" : "", member);
     gs_buffer_byte(&place, '\0');
     gs_problem_set(reading->problem, code, place.failed ? reading->parent : (const char *)place.bytes, "%s", text);
@@ -120,12 +113,10 @@ static int read_initial(const struct reading *reading, struct gs_slice value) {
 
 static int read_gain(const struct reading *reading, struct gs_slice value) {
     int64_t seconds = 0;
-    struct gs_reader reader;
-    gs_reader_init(&reader, value.bytes, value.length);
     if (!gs_type_has((int)reading->into->type, GS_TRAIT_GAIN_RULE)) {
         return reject(reading, GS_EINVAL, "maxGain", "applies only to counters");
     }
-    bool fits = gs_value_kind(value) == GS_KIND_MAP && gs_read_map(&reader, UINT32_MAX) == 2 &&
+    bool fits = gs_value_kind(value) == GS_KIND_MAP && gs_value_count(value) == 2 &&
                 gs_whole_read(gs_map_get(value, "by"), &reading->into->gain_by) && reading->into->gain_by >= 0 &&
                 gs_whole_read(gs_map_get(value, "perSeconds"), &seconds) && seconds >= 1 &&
                 seconds <= GS_SCHEMA_GAIN_SECONDS_MAX;

@@ -148,13 +148,9 @@ static int settle(struct walk *walk, const struct gs_path *path, const struct gs
     if (count_rights(field) >= 0 || is_present(real)) {
         return 0; /* a decrement that overdraws the real counter is rejected when it is written */
     }
-    struct gs_buffer text = {0};
-    gs_path_write(path, &text);
-    gs_buffer_byte(&text, 0);
-    gs_problem_set(walk->problem, GS_EBOUND, text.failed ? "" : (const char *)text.bytes,
-                   "would be restored below its bound: also cancel the events that spent the amount");
-    gs_buffer_close(&text);
-    return GS_EBOUND;
+    return gs_path_fail(path, GS_EBOUND,
+                        "would be restored below its bound: also cancel the events that spent the amount",
+                        walk->problem);
 }
 
 static int doubt_if_touched(struct walk *walk, const struct gs_path *path, const struct gs_field *field) {

@@ -48,16 +48,8 @@ static int resolve(const union gs_store *store, enum direction direction, const 
     if (!winner) {
         return 1;
     }
-    if (gs_number_compare(op->value, gs_entry_value(winner)) * (int)direction <= 0) {
-        return 0;
-    }
-    gs_dot *dots = gs_store_fun_dots(store, arena);
-    if (!dots) {
-        return GS_ENOMEM;
-    }
-    change->dots = dots;
-    change->dot_count = store->fun.count;
-    return 1;
+    const bool is_better = gs_number_compare(op->value, gs_entry_value(winner)) * (int)direction > 0;
+    return is_better ? gs_store_fun_resolve(store, arena, change) : 0;
 }
 
 static int resolve_runner_up(const union gs_store *store, struct gs_arena *arena, struct gs_change *change) {

@@ -72,7 +72,8 @@ int gs_store_fun_apply(union gs_store *store, const struct gs_applying *applying
     return 0;
 }
 
-gs_dot *gs_store_fun_dots(const union gs_store *store, struct gs_arena *arena) {
+/* All dots of the function, in `arena`; NULL when out of memory. */
+static gs_dot *copy_dots(const union gs_store *store, struct gs_arena *arena) {
     gs_dot *dots = gs_arena_alloc(arena, (store->fun.count + (size_t)1) * sizeof(*dots));
     for (uint32_t i = 0; dots && i < store->fun.count; i++) {
         dots[i] = gs_dot_fun_at(&store->fun, i)->dot;
@@ -82,7 +83,7 @@ gs_dot *gs_store_fun_dots(const union gs_store *store, struct gs_arena *arena) {
 
 int gs_store_fun_collect(const union gs_store *store, struct gs_collecting *collecting,
                          struct gs_cleared *ret_cleared) {
-    gs_dot *dots = gs_store_fun_dots(store, collecting->arena);
+    gs_dot *dots = copy_dots(store, collecting->arena);
     if (!dots) {
         return GS_ENOMEM;
     }
@@ -107,7 +108,7 @@ const struct gs_entry *gs_store_fun_latest(const struct gs_dot_fun *fun) {
 
 int gs_store_fun_resolve(const union gs_store *store, struct gs_arena *arena, struct gs_change *change) {
     if (store && store->fun.count > 0) {
-        gs_dot *dots = gs_store_fun_dots(store, arena);
+        gs_dot *dots = copy_dots(store, arena);
         if (!dots) {
             return GS_ENOMEM;
         }

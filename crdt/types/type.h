@@ -473,8 +473,6 @@ void gs_store_fun_decode(union gs_store *store, struct gs_decoding *decoding,
 int gs_store_fun_apply(union gs_store *store, const struct gs_applying *applying, gs_hlc clock, struct gs_slice value);
 int gs_store_fun_collect(const union gs_store *store, struct gs_collecting *collecting, struct gs_cleared *ret_cleared);
 int gs_store_fun_clear(union gs_store *store, const struct gs_cleared *cleared, struct gs_memory *memory);
-/* All dots of the function, in `arena`; NULL when out of memory. */
-gs_dot *gs_store_fun_dots(const union gs_store *store, struct gs_arena *arena);
 /* The entry of the greatest (clock, dot), or NULL. */
 const struct gs_entry *gs_store_fun_latest(const struct gs_dot_fun *fun);
 /* A change that supersedes every entry except `kept`: 1 or GS_ENOMEM. */
