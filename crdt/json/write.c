@@ -202,7 +202,7 @@ static bool write_node(struct gs_reader *reader, struct gs_buffer *out, struct o
 }
 
 void gs_json_write(struct gs_slice value, struct gs_buffer *out) {
-    struct gs_reader reader = gs_value_open(value);
+    struct gs_reader reader = gs_value_open(value); /* a whole state may be a value, and it was checked */
     struct open_container open[DEPTH_MAX];
     size_t depth = 0;
     do {

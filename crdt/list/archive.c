@@ -293,7 +293,7 @@ int gs_list_flatten(const struct gs_list *list, struct gs_memory *memory, struct
         return GS_ENOMEM;
     }
     uint64_t seq = 0;
-    struct gs_reader reader = gs_value_open(list->archive);
+    struct gs_reader reader = gs_value_open(gs_slice_make(list->archive.bytes, list->archive.length));
     for (uint32_t i = 0; i < list->archive.count; i++) {
         struct gs_list_anchor anchor;
         const struct gs_span span = read_run(list, &reader, &seq, &anchor);

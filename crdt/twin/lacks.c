@@ -133,7 +133,7 @@ static bool lacks_any_element(struct search *search, const struct gs_path *path,
     bool any = false;
     (void)gs_aggregate_field(search->reference->merged, path, &elements);
     gs_twin_check(search->twin, elements.failed);
-    struct gs_reader reader = gs_value_open(elements);
+    struct gs_reader reader = gs_value_open(gs_slice_make(elements.bytes, elements.length));
     for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && !any && reader.error == 0; left--) {
         any = !has_entry(search->twin, own, NULL, gs_skip_value(&reader));
     }

@@ -375,7 +375,7 @@ static int read_board(struct gs_slice value, struct gs_op_list *list, struct wan
     if (gs_value_kind(value) != GS_KIND_ARRAY) {
         return GS_ETYPE;
     }
-    struct gs_reader reader = gs_value_open(value);
+    struct gs_reader reader = gs_value_open(value); /* the caller limits the size of the value */
     uint32_t count = gs_read_array(&reader, UINT32_MAX);
     struct wanted *wanted = gs_arena_alloc(list->arena, ((size_t)count + 1) * sizeof(*wanted));
     if (!wanted) {
