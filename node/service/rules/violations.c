@@ -97,6 +97,7 @@ static int take_items(struct gs_request *request, struct gs_response *response, 
     response->status = 200;
     return 0;
 }
+
 /* Returns where a page begins: after its cursor, or before the first violation at a given time. */
 static struct gs_slice begin_after(struct gs_request *request) {
     struct gs_slice cursor = gs_query_text(request, "cursor");
