@@ -7,7 +7,6 @@
 enum {
     FANOUT = 32,
     LEVELS_MAX = 10, /* of half-full nodes, for 2^32 items and more */
-    FIRST_NODES = 1,
     FIRST_ITEMS = 4,
 };
 
