@@ -2,7 +2,6 @@
 
 #include "node/base/clock.h"
 #include "node/base/system/log.h"
-#include "node/core/state/cells.h"
 #include "node/history/past.h"
 #include "node/store/outage.h"
 
@@ -609,7 +608,7 @@ static void put(struct gs_loader *loader, const struct gs_core_load *load) {
     job->loader = loader;
     job->store = loader->store;
     job->load = *load;
-    const struct gs_slice key = gs_cell_key(load->type, load->id, (uint8_t *)job->name);
+    const struct gs_slice key = gs_history_name(load->type, load->id, (uint8_t *)job->name);
     job->load.type = gs_slice_make(job->name, load->type.length);
     job->load.id = gs_slice_make(job->name + load->type.length + 1, load->id.length);
     job->read = (struct gs_redis_read){.key = key, .is_wanted = is_wanted, .done = on_redis};
@@ -659,9 +658,9 @@ int gs_loader_fetch(void *context, const struct gs_core_load *load, struct gs_bu
 void gs_loader_kept(struct gs_loader *loader, const struct gs_keep *keep) {
     for (uint32_t i = 0; loader->redis != NULL && i < keep->count; i++) {
         const struct gs_keep_state *state = &keep->states[i];
-        uint8_t key[GS_CELL_KEY_MAX];
+        uint8_t key[GS_HISTORY_NAME_BYTES_MAX];
         if (state->state.length < GS_KEEP_LARGE) {
-            gs_redis_put(loader->redis, gs_cell_key(state->type, state->id, key),
+            gs_redis_put(loader->redis, gs_history_name(state->type, state->id, key),
                          gs_slice_make(state->state.bytes, state->state.length));
         }
     }
