@@ -127,11 +127,9 @@ static int recover_states(struct gs_core *core, const struct gs_record *record, 
                 continue;
             }
             struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
-            if (cell == NULL || cell->kept_position > core->log.position) {
-                error = cell == NULL ? GS_ENOMEM : 0;
-                continue;
+            if (cell->kept_position <= core->log.position) {
+                error = recover_change(core, cell, &events[i], &change->delta);
             }
-            error = recover_change(core, cell, &events[i], &change->delta);
         }
     }
     gs_arena_close(&arena);

@@ -298,7 +298,7 @@ static int read_state(struct gs_core *core, const struct gs_keep_state *state) {
     struct gs_cell *cell = gs_cell_get(core, state->type, state->id);
     struct gs_aggregate *aggregate = NULL;
     if (cell == NULL) {
-        return is_valid(state) ? GS_ENOMEM : GS_ECORRUPT;
+        return GS_ECORRUPT; /* its name is invalid */
     }
     int error = gs_aggregate_decode(state->state.bytes, state->state.length, NULL, &aggregate);
     if (error != 0) {

@@ -46,9 +46,6 @@ static int check_change(struct gs_core *core, struct claims *claims, const struc
         return 0; /* its owner validates it */
     }
     struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
-    if (cell == NULL) {
-        return GS_ENOMEM;
-    }
     if (cell->warm->check_round != core->validation->round) {
         cell->warm->check_round = core->validation->round;
         cell->warm->check_seq = gs_context_seq(gs_aggregate_context(cell->aggregate), &claims->head->origin);
@@ -108,7 +105,7 @@ int gs_events_check(struct gs_core *core, const struct gs_origin_state *origin, 
 int gs_events_admit(struct gs_core *core, const struct gs_origin_state *origin, const struct gs_batch_head *head,
                     const struct gs_event *events) {
     int error = gs_events_check(core, origin, head, events);
-    bool may_pass = error != 0 && error != GS_ENOMEM && gs_held_releasable(error);
+    bool may_pass = error != 0 && gs_held_releasable(error);
     return may_pass && gs_held_is_released(core, &head->hash) ? 0 : error;
 }
 
@@ -135,9 +132,6 @@ static int apply_event(struct gs_core *core, const struct gs_batch_head *head, c
             continue;
         }
         struct gs_cell *cell = gs_cell_get(core, change->aggregate_type, change->aggregate_id);
-        if (cell == NULL) {
-            return GS_ENOMEM;
-        }
         const size_t written_bytes = cell->is_passing ? 0 : cell->warm->counted_bytes;
         int error = gs_expiry_apply(core, cell, head, event, &change->delta);
         if (error != 0) {

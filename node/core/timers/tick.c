@@ -58,8 +58,8 @@ static struct gs_timer_entry *find_due(const struct gs_core *core) {
     return NULL;
 }
 
-/* Appends an attempt to the list. Returns 0 or GS_ENOMEM. */
-static int add_attempt(struct gs_core *core, struct gs_timer_entry *entry, struct gs_timer_attempt **link) {
+/* Appends an attempt to the list. No timer is due while all attempts are in use. */
+static void add_attempt(struct gs_core *core, struct gs_timer_entry *entry, struct gs_timer_attempt **link) {
     struct gs_timers *timers = core->timers;
     if (timers->attempts == NULL) {
         timers->unused = timers->attempts = calloc(GS_TIMER_ATTEMPTS_MAX, sizeof *timers->attempts);
@@ -68,15 +68,11 @@ static int add_attempt(struct gs_core *core, struct gs_timer_entry *entry, struc
         }
     }
     struct gs_timer_attempt *attempt = timers->unused;
-    if (attempt == NULL) {
-        return GS_ENOMEM;
-    }
     gs_timer_ticket_take(core, entry);
     timers->unused = attempt->next;
     *attempt = (struct gs_timer_attempt){.entry = entry};
     gs_timer_queue_remove(&entry->place);
     *link = entry->attempt = attempt;
-    return 0;
 }
 
 /* Continues the attempts from the oldest on, and then starts new ones. */
@@ -89,7 +85,9 @@ static int advance(struct gs_core *core, struct gs_update *update) {
     timers->advance_mono_ms = 0;
     for (int visits = 0; error == 0 && visits < 4 * GS_TIMER_ATTEMPTS_MAX; visits++) {
         struct gs_timer_entry *due = *link == NULL ? find_due(core) : NULL;
-        error = due != NULL ? add_attempt(core, due, link) : 0;
+        if (due != NULL) {
+            add_attempt(core, due, link);
+        }
         struct gs_timer_attempt *attempt = *link;
         if (attempt == NULL) {
             break;
