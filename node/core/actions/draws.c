@@ -1,5 +1,6 @@
 #include "node/core/actions/draws.h"
 
+#include "node/base/items.h"
 #include "node/base/secret_types.h"
 #include "node/core/actions/call.h"
 #include "node/core/actions/definitions.h"
@@ -32,10 +33,6 @@ struct gs_draw {
     char seed[2 * GS_SCRIPT_SEED_BYTES + 1]; /* in hexadecimal */
     char overgrown[2 * GS_ID_BYTES_MAX + 2]; /* "type/id" */
 };
-
-static struct gs_slice text(const char *characters) {
-    return gs_slice_make(characters, strlen(characters));
-}
 
 /* Timers with other arguments are other jobs, which one failing draw must not stop. */
 static struct gs_draw make_empty(const struct gs_action_call *call) {
@@ -82,7 +79,7 @@ static void copy_member(const struct gs_buffer *state, const char *name, char *r
 
 /* Fills an empty record from its aggregate or its slot, whichever is newer. An evicted aggregate counts as empty. */
 static void read_record(const struct gs_core *core, const struct gs_action_call *call, struct gs_draw *draw) {
-    const struct gs_cell *cell = gs_cell_find(core, text(GS_DRAW_TYPE), text(draw->id));
+    const struct gs_cell *cell = gs_cell_find(core, gs_characters_of(GS_DRAW_TYPE), gs_characters_of(draw->id));
     const struct gs_draw *slot = find_slot(core->calls, draw);
     if (cell == NULL && slot == NULL) {
         return;
@@ -109,12 +106,12 @@ static int write_record(struct gs_core *core, const struct gs_draw *draw) {
         gs_write_str(&state, members[i], strlen(members[i]));
     }
     const bool is_empty = draw->seed[0] == '\0' && draw->overgrown[0] == '\0';
-    const struct gs_write_change change = {.aggregate_type = text(GS_DRAW_TYPE),
-                                           .aggregate_id = text(draw->id),
+    const struct gs_write_change change = {.aggregate_type = gs_characters_of(GS_DRAW_TYPE),
+                                           .aggregate_id = gs_characters_of(draw->id),
                                            .kind = is_empty ? GS_WRITE_DELETE : GS_WRITE_PUT,
                                            .document = gs_slice_make(state.bytes, state.length)};
     const struct gs_write write = {
-        .event_type = text(GS_DRAW_TYPE), .internal = true, .change_count = 1, .changes = &change};
+        .event_type = gs_characters_of(GS_DRAW_TYPE), .internal = true, .change_count = 1, .changes = &change};
     int error = gs_forms_may_write(core, GS_FORM_ANSWERS) ? gs_forms_join(core) : GS_EBUSY;
     error = error != 0 ? error : gs_write_own(core, &write);
     gs_buffer_close(&state);
@@ -131,10 +128,12 @@ int gs_draws_choose_seed(struct gs_action_run *run) {
         return 0;
     }
     struct gs_draw draw = make_empty(run->call);
-    struct gs_cell *cell = gs_cell_find(run->core, text(GS_DRAW_TYPE), text(draw.id));
+    struct gs_cell *cell = gs_cell_find(run->core, gs_characters_of(GS_DRAW_TYPE), gs_characters_of(draw.id));
     if (cell != NULL) {
         const struct gs_action_target target = {
-            .key = {text(GS_DRAW_TYPE), text(gs_arena_copy(run->arena, draw.id, sizeof draw.id))}, .cell = cell};
+            .key = {gs_characters_of(GS_DRAW_TYPE),
+                    gs_characters_of(gs_arena_copy(run->arena, draw.id, sizeof draw.id))},
+            .cell = cell};
         const int error = gs_action_run_load(run, gs_arena_copy(run->arena, &target, sizeof target));
         if (error != 0) {
             return error;
@@ -166,7 +165,7 @@ static int check_overgrown(struct gs_action_run *run, struct gs_write_result *re
     }
     const char *copy = gs_arena_copy(run->arena, draw.overgrown, sizeof draw.overgrown);
     const size_t length = (size_t)(slash - draw.overgrown);
-    const struct gs_script_target name = {gs_slice_make(copy, length), text(copy + length + 1)};
+    const struct gs_script_target name = {gs_slice_make(copy, length), gs_characters_of(copy + length + 1)};
     struct gs_action_target *target = NULL;
     int error = gs_action_run_find(run, &name, &target, &result->problem);
     error = error != 0 ? error : gs_action_run_load(run, target);

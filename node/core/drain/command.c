@@ -255,7 +255,7 @@ struct gs_drain_reports gs_drains_report(struct gs_report *report) {
     const struct gs_core *core = report->core;
     struct gs_drain_reports reports = {.items =
                                            gs_report_array(report, core->drains->open_count, sizeof *reports.items)};
-    for (uint32_t i = 0; reports.items != NULL && i < core->drains->count; i++) {
+    for (uint32_t i = 0; i < core->drains->count; i++) {
         const struct gs_drain *drain = &core->drains->list[i];
         const struct gs_origin_state *of = gs_registry_find(core, &drain->of);
         if (of != NULL && gs_drain_of_region(core, of->region) == drain) {

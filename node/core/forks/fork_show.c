@@ -107,7 +107,7 @@ static void report_decisions(struct gs_report *report, const struct gs_decision 
                              struct gs_fork_report *fork) {
     fork->is_agreed = decision->keeps;
     fork->decisions = gs_report_array(report, decision->count, sizeof *fork->decisions);
-    for (uint32_t i = 0; fork->decisions != NULL && i < decision->count; i++) {
+    for (uint32_t i = 0; i < decision->count; i++) {
         const struct gs_decided *decided = &decision->decided[i];
         const char *importer = decided->verdict.importer;
         fork->decisions[fork->decision_count++] = (struct gs_fork_decision_report){
@@ -313,12 +313,12 @@ static void answer_all(const struct gs_core *core, struct gs_command *command) {
     struct gs_forks_result *result = &command->result.forks;
     *result = (struct gs_forks_result){
         .items = gs_report_array(&report, (size_t)core->origins.count + core->decisions->count, sizeof *result->items)};
-    for (uint32_t i = 0; result->items != NULL && i < core->origins.count; i++) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         if (is_shown(core, core->origins.list[i])) {
             result->items[result->count++] = report_fork(&report, &core->origins.list[i]->origin);
         }
     }
-    for (uint32_t i = 0; result->items != NULL && i < core->decisions->count; i++) {
+    for (uint32_t i = 0; i < core->decisions->count; i++) {
         if (gs_registry_find(core, &core->decisions->list[i].origin) == NULL) {
             result->items[result->count++] = report_fork(&report, &core->decisions->list[i].origin);
         }

@@ -208,7 +208,7 @@ void gs_indexes_command(struct gs_core *core, struct gs_command *command, struct
     gs_list_count(core, &(struct gs_list_request){.type = command->request.indexes.type}, &command->arena, &count);
     uint32_t fields = all != NULL && rules != NULL ? rules->schema.count : 0;
     *result = (struct gs_indexes_result){.items = gs_report_array(&report, fields, sizeof *result->items)};
-    for (uint32_t i = 0; result->items != NULL && i < fields; i++) {
+    for (uint32_t i = 0; i < fields; i++) {
         const struct gs_schema_field *field = &rules->schema.fields[i];
         if (field->index) {
             result->items[result->count++] = report_progress(&report, all, field, count);

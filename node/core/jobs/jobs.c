@@ -407,7 +407,7 @@ static void report_jobs(const struct gs_core *core, struct gs_job *const *jobs, 
     struct gs_buffer document = {0};
     result->documents = gs_report_array(&report, count, sizeof *result->documents);
     result->count = count;
-    for (uint32_t i = 0; result->documents != NULL && i < count; i++) {
+    for (uint32_t i = 0; i < count; i++) {
         document.length = 0;
         gs_job_write(core, jobs[count - 1 - i], &document);
         result->documents[i] = gs_report_slice(&report, gs_slice_make(document.bytes, document.length));

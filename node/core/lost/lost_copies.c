@@ -114,9 +114,7 @@ void gs_lost_copies_dismiss(struct gs_core *core, struct gs_slice origin, uint64
     struct gs_import *import = core->import;
     struct gs_lost_dismissal dismissal = {0};
     bool has_changed = false;
-    if (origin.length != 2 * GS_ORIGIN_SIZE ||
-        sodium_hex2bin(dismissal.origin.bytes, GS_ORIGIN_SIZE, (const char *)origin.bytes, origin.length, NULL, NULL,
-                       NULL) != 0) {
+    if (!gs_hex_parse(origin, dismissal.origin.bytes, GS_ORIGIN_SIZE)) {
         return;
     }
     for (uint32_t i = 0; i < import->item_count; i++) {

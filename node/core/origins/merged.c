@@ -44,9 +44,8 @@ static void parse(struct gs_slice state, const char *field, struct gs_arena *are
         items[i].count = gs_read_u32(&reader, UINT32_MAX);
         items[i].copy_seq = i > 0 ? items[i - 1].copy_seq + items[i - 1].count : GS_FIRST_MERGED_SEQ;
         items[i].intact = count_intact(state, &items[i]);
-        is_valid = reader.error == 0 && text.length == TEXT_LENGTH && items[i].first_seq <= GS_SEQ_MAX &&
-                   sodium_hex2bin(items[i].origin.bytes, GS_ORIGIN_SIZE, (const char *)text.bytes, text.length, NULL,
-                                  NULL, NULL) == 0;
+        is_valid = reader.error == 0 && items[i].first_seq <= GS_SEQ_MAX &&
+                   gs_hex_parse(text, items[i].origin.bytes, GS_ORIGIN_SIZE);
     }
     *ret_items = items;
     *ret_count = is_valid ? count : 0;
@@ -81,10 +80,9 @@ void gs_merged_find_original(const struct gs_core *core, gs_origin *origin, uint
 }
 
 void gs_merged_follow(struct gs_core *core, const struct gs_cell *cell) {
-    const struct gs_slice id = gs_cell_id(cell);
     gs_origin origin;
-    if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) || id.length != TEXT_LENGTH ||
-        sodium_hex2bin(origin.bytes, GS_ORIGIN_SIZE, (const char *)id.bytes, id.length, NULL, NULL, NULL) != 0) {
+    if (!gs_slice_is(gs_cell_type(cell), GS_ORIGIN_TYPE) ||
+        !gs_hex_parse(gs_cell_id(cell), origin.bytes, GS_ORIGIN_SIZE)) {
         return;
     }
     struct gs_arena arena = {0};

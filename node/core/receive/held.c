@@ -9,6 +9,7 @@
  * released then stands behind its release in every log, and recovery finds them in that order. */
 #include "node/core/receive/held.h"
 #include "node/base/assertion.h"
+#include "node/base/items.h"
 #include "node/core/closing/closing.h"
 #include "node/core/exchange/update.h"
 #include "node/core/origins/registry.h"
@@ -46,20 +47,15 @@ bool gs_held_is_unreadable(int reason) {
 }
 
 bool gs_held_is_released(const struct gs_core *core, const gs_hash *hash) {
-    static const char type[] = GS_QUARANTINE_TYPE;
     char id[GS_HELD_ID_SIZE];
     make_id(hash, id);
-    const struct gs_cell *cell =
-        gs_cell_find(core, gs_slice_make(type, sizeof type - 1), gs_slice_make(id, sizeof id - 1));
+    const struct gs_cell *cell = gs_cell_find(core, gs_characters_of(GS_QUARANTINE_TYPE), gs_characters_of(id));
     if (cell == NULL || (!core->mode.recovering && cell->last_group > core->log.stored_group)) {
         return false;
     }
     struct gs_buffer value = {0};
     gs_aggregate_write_value(cell->aggregate, &value);
-    struct gs_slice flag = gs_map_get(gs_slice_make(value.bytes, value.length), "released");
-    struct gs_reader reader;
-    gs_reader_init(&reader, flag.bytes, flag.length);
-    bool released = gs_value_kind(flag) == GS_KIND_BOOL && gs_read_bool(&reader);
+    bool released = gs_item_is_true(gs_map_get(gs_contents_of(&value), "released"));
     gs_buffer_close(&value);
     return released;
 }

@@ -2,23 +2,17 @@
  * milliseconds behind on its own link, and asking for it brings it twice. It is asked for where its origin has no link
  * to us, or when it has not come within what any push takes: links lose nothing, but full queues do. */
 #include "node/core/origins/registry.h"
+#include "node/core/peers/members.h"
 #include "node/core/peers/sync.h"
 #include "node/core/receive/causal.h"
 #include "node/core/replica.h"
-
-#include <string.h>
 
 enum { AGAIN_MS = 50, WALK_MAX = 64 };
 
 /* The link on which the origin pushes to us, or NULL. */
 static const struct gs_peer_state *link_of(const struct gs_core *core, const gs_origin *origin) {
     const struct gs_origin_state *state = gs_registry_find(core, origin);
-    for (uint32_t i = 0; state != NULL && state->is_latest && i < core->peers.count; i++) {
-        if (memcmp(&core->peers.list[i].key, &state->key, sizeof state->key) == 0) {
-            return &core->peers.list[i];
-        }
-    }
-    return NULL;
+    return state != NULL && state->is_latest ? gs_members_link(core, &state->key) : NULL;
 }
 
 static bool has_come(const struct gs_core *core, const struct gs_late *late) {

@@ -42,7 +42,7 @@ static struct gs_quarantine_item report_proof(struct gs_report *report, const st
         return item;
     }
     item.proof.branches = gs_report_array(report, message.record_count, sizeof *item.proof.branches);
-    for (uint32_t i = 0; item.proof.branches != NULL && i < message.record_count; i++) {
+    for (uint32_t i = 0; i < message.record_count; i++) {
         struct gs_batch_head head;
         if (gs_record_parse_head(message.records[i], NULL, &head) == 0) {
             item.proof.branches[item.proof.branch_count++] = (struct gs_quarantine_branch){

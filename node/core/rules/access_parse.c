@@ -229,11 +229,9 @@ void gs_access_default_to_public(struct gs_access *access) {
 }
 
 bool gs_access_has_op(struct gs_slice ops, const char *name) {
-    struct gs_reader reader;
     bool found = false;
-    gs_reader_init(&reader, ops.bytes, ops.length);
-    for (uint32_t left = gs_read_array(&reader, UINT32_MAX); left > 0 && !found; left--) {
-        found = gs_slice_is(gs_read_str(&reader, SIZE_MAX), name);
+    for (struct gs_items each = gs_items_of(ops); !found && gs_items_next(&each);) {
+        found = gs_slice_is(gs_item_text(each.value), name);
     }
     return found;
 }

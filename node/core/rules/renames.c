@@ -3,6 +3,7 @@
 #include "node/base/items.h"
 #include "node/core/rules/rules.h"
 #include "node/core/waits/waits.h"
+#include "node/model/arena_take.h"
 
 enum { ID_SHOWN_MAX = 32 };
 
@@ -45,8 +46,7 @@ static void add_links(struct gs_slice added, struct gs_arena *arena, struct gs_s
     for (struct gs_items each = gs_items_of(added); gs_items_next(&each);) {
         gs_items_set(&all, each.name, each.value);
     }
-    *links = gs_slice_make(gs_arena_copy(arena, all.bytes, all.length), all.length);
-    gs_buffer_close(&all);
+    *links = gs_arena_take(arena, &all);
 }
 
 int gs_renames_admit(const struct gs_core *core, struct gs_slice type, bool has_aggregates, struct gs_slice restored,

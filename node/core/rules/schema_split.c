@@ -1,10 +1,9 @@
 #include "node/core/rules/schema_split.h"
 
+#include "node/base/items.h"
 #include "node/core/rules/rules.h"
 
 #include <globalstate/json.h>
-
-#include <string.h>
 
 static void copy(struct gs_buffer *out, struct gs_slice bytes) {
     gs_buffer_append(out, bytes.bytes, bytes.length);
@@ -14,16 +13,14 @@ static void write_name(struct gs_buffer *out, struct gs_slice name) {
     gs_write_str(out, name.bytes, name.length);
 }
 
-static uint32_t open_map(struct gs_reader *reader, struct gs_slice map) {
-    gs_reader_init(reader, map.bytes, map.length);
-    return gs_value_kind(map) == GS_KIND_MAP && map.length > 0 ? gs_read_map(reader, UINT32_MAX) : 0;
+/* A value that is not a map has no members. */
+static struct gs_items members_of(struct gs_slice map) {
+    return gs_items_of(gs_value_kind(map) == GS_KIND_MAP ? map : (struct gs_slice){0});
 }
 
 static bool is_in(struct gs_slice names, struct gs_slice name) {
-    struct gs_reader reader;
-    gs_reader_init(&reader, names.bytes, names.length);
-    for (uint32_t left = names.length > 0 ? gs_read_array(&reader, UINT32_MAX) : 0; left > 0; left--) {
-        if (gs_slice_compare(gs_read_str(&reader, SIZE_MAX), name) == 0) {
+    for (struct gs_items each = gs_items_of(names); !each.is_map && gs_items_next(&each);) {
+        if (gs_slice_compare(gs_item_text(each.value), name) == 0) {
             return true;
         }
     }
@@ -32,34 +29,14 @@ static bool is_in(struct gs_slice names, struct gs_slice name) {
 
 /* Writes the field's definition with or without `index`. */
 static void write_field(struct gs_slice field, bool with, struct gs_buffer *out) {
-    const struct gs_slice index = gs_slice_make("index", 5);
-    struct gs_reader reader;
-    uint32_t count = open_map(&reader, field);
-    bool has = gs_map_get(field, "index").length > 0;
-    bool due = with;
-    if (gs_value_kind(field) != GS_KIND_MAP) {
-        copy(out, field);
-        return;
+    static const uint8_t yes[] = {0xc3}; /* true, in MessagePack */
+    struct gs_buffer changed = {0};
+    copy(&changed, field);
+    if (gs_value_kind(field) == GS_KIND_MAP) {
+        gs_items_set(&changed, gs_characters_of("index"), gs_slice_make(yes, with ? 1 : 0));
     }
-    gs_write_map(out, count - (has ? 1 : 0) + (with ? 1 : 0));
-    for (; count > 0; count--) {
-        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        struct gs_slice value = gs_read_value(&reader);
-        int order = gs_slice_compare(name, index);
-        if (due && order >= 0) {
-            write_name(out, index);
-            gs_write_bool(out, true);
-            due = false;
-        }
-        if (order != 0) {
-            write_name(out, name);
-            copy(out, value);
-        }
-    }
-    if (due) {
-        write_name(out, index);
-        gs_write_bool(out, true);
-    }
+    copy(out, gs_contents_of(&changed));
+    gs_buffer_close(&changed);
 }
 
 static bool may_have(struct gs_slice field) {
@@ -68,8 +45,7 @@ static bool may_have(struct gs_slice field) {
 }
 
 static bool has_index(struct gs_slice field) {
-    struct gs_slice index = gs_map_get(field, "index");
-    return index.length == 1 && index.bytes[0] == 0xc3;
+    return gs_item_is_true(gs_map_get(field, "index"));
 }
 
 bool gs_schema_adds(struct gs_slice name) {
@@ -78,42 +54,36 @@ bool gs_schema_adds(struct gs_slice name) {
 
 /* Writes the document without the members that GET adds. Only the fields in `names`, which may be NULL, get `index`. */
 static void rewrite(struct gs_slice document, const struct gs_slice *names, struct gs_buffer *out) {
-    struct gs_reader reader;
-    struct gs_reader fields;
-    uint32_t count = open_map(&reader, document);
-    gs_write_map(out, count - (gs_map_get(document, "indexes").length > 0 ? 1 : 0) -
+    struct gs_items each = members_of(document);
+    gs_write_map(out, each.left - (gs_map_get(document, "indexes").length > 0 ? 1 : 0) -
                           (gs_map_get(document, "homes").length > 0 ? 1 : 0) -
                           (gs_map_get(document, "storedAs").length > 0 ? 1 : 0));
-    for (; count > 0; count--) {
-        struct gs_slice name = gs_read_str(&reader, SIZE_MAX);
-        struct gs_slice value = gs_read_value(&reader);
-        if (gs_schema_adds(name)) {
+    while (gs_items_next(&each)) {
+        if (gs_schema_adds(each.name)) {
             continue;
         }
-        write_name(out, name);
-        if (!gs_slice_is(name, "fields") || gs_value_kind(value) != GS_KIND_MAP) {
-            copy(out, value);
+        write_name(out, each.name);
+        if (!gs_slice_is(each.name, "fields") || gs_value_kind(each.value) != GS_KIND_MAP) {
+            copy(out, each.value);
             continue;
         }
-        uint32_t left = open_map(&fields, value);
-        gs_write_map(out, left);
-        for (; left > 0; left--) {
-            struct gs_slice path = gs_read_str(&fields, SIZE_MAX);
-            struct gs_slice field = gs_read_value(&fields);
-            write_name(out, path);
-            write_field(field, names != NULL && may_have(field) && (has_index(field) || is_in(*names, path)), out);
+        struct gs_items fields = gs_items_of(each.value);
+        gs_write_map(out, fields.left);
+        while (gs_items_next(&fields)) {
+            const struct gs_slice field = fields.value;
+            write_name(out, fields.name);
+            write_field(field, names != NULL && may_have(field) && (has_index(field) || is_in(*names, fields.name)),
+                        out);
         }
     }
 }
 
 void gs_schema_split(struct gs_slice document, struct gs_buffer *ret_plain, struct gs_buffer *ret_index) {
-    struct gs_reader reader;
     struct gs_buffer names = {0};
     uint32_t count = 0;
-    for (uint32_t left = open_map(&reader, gs_map_get(document, "fields")); left > 0; left--) {
-        struct gs_slice path = gs_read_str(&reader, SIZE_MAX);
-        if (has_index(gs_read_value(&reader))) {
-            write_name(&names, path);
+    for (struct gs_items each = members_of(gs_map_get(document, "fields")); gs_items_next(&each);) {
+        if (has_index(each.value)) {
+            write_name(&names, each.name);
             count++;
         }
     }

@@ -30,7 +30,7 @@ struct gs_origin_label gs_report_origin(const struct gs_report *report, const gs
 
 struct gs_named_vector gs_report_vector(struct gs_report *report, const struct gs_vector *vector) {
     struct gs_named_vector named = {.items = gs_report_array(report, vector->count, sizeof *named.items)};
-    for (uint32_t i = 0; named.items != NULL && i < vector->count; i++) {
+    for (uint32_t i = 0; i < vector->count; i++) {
         const struct gs_head *head = &vector->heads[i];
         const struct gs_origin_state *state = gs_registry_find(report->core, &head->origin);
         if (state == NULL || !state->folded) {
@@ -42,7 +42,7 @@ struct gs_named_vector gs_report_vector(struct gs_report *report, const struct g
 
 struct gs_named_vector gs_report_context(struct gs_report *report, const struct gs_context *context) {
     struct gs_named_vector named = {.items = gs_report_array(report, context->count, sizeof *named.items)};
-    for (uint32_t i = 0; named.items != NULL && i < context->count; i++) {
+    for (uint32_t i = 0; i < context->count; i++) {
         const gs_origin *origin = &context->entries[i].origin;
         uint64_t seq = gs_context_seq(context, origin);
         if (seq > 0) {

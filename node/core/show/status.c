@@ -38,7 +38,7 @@ static void report_member(struct gs_report *report, const struct gs_member_entry
     peer->was_heard = entry->news_mono_ms != 0;
     peer->silent_ms = core->mono_ms - entry->news_mono_ms;
     peer->addresses = gs_report_array(report, entry->member.address_count, sizeof(const char *));
-    for (uint32_t i = 0; peer->addresses != NULL && i < entry->member.address_count; i++) {
+    for (uint32_t i = 0; i < entry->member.address_count; i++) {
         peer->addresses[peer->address_count++] = gs_report_text(report, entry->member.addresses[i]);
     }
 }
@@ -145,7 +145,7 @@ static void report_counters(struct gs_report *report, struct gs_status_result *r
 static void report_origins(struct gs_report *report, struct gs_status_result *result) {
     const struct gs_core *core = report->core;
     result->origins = gs_report_array(report, core->origins.count, sizeof *result->origins);
-    for (uint32_t i = 0; result->origins != NULL && i < core->origins.count; i++) {
+    for (uint32_t i = 0; i < core->origins.count; i++) {
         const struct gs_origin_state *state = core->origins.list[i];
         result->origins[result->origin_count++] = (struct gs_status_origin){
             .origin = state->origin, .label = gs_report_origin(report, &state->origin), .is_closed = state->folded};
@@ -169,7 +169,7 @@ static void report_regions(struct gs_report *report, struct gs_status_result *re
     const struct gs_trust *trust = report->core->config.trust;
     result->acknowledged = gs_report_array(report, trust->count, sizeof *result->acknowledged);
     result->peers = gs_report_array(report, trust->count, sizeof *result->peers);
-    for (uint32_t i = 0; result->acknowledged != NULL && result->peers != NULL && i < trust->count; i++) {
+    for (uint32_t i = 0; i < trust->count; i++) {
         if (gs_stable_counts(report->core, &trust->entries[i])) {
             result->acknowledged[result->acknowledged_count++] = report_acknowledged(report, &trust->entries[i]);
         }

@@ -358,23 +358,21 @@ int gs_volatile_command(struct gs_core *core, struct gs_command *command, struct
 }
 
 /* True if the order has a name of this type. */
-static void has_any(const struct gs_order *order, struct gs_slice type, bool *ret_has) {
+static bool has_any(const struct gs_order *order, struct gs_slice type) {
     struct gs_order_place place;
     struct gs_buffer key = {0};
     gs_buffer_append(&key, type.bytes, type.length);
     gs_buffer_byte(&key, '/');
     const struct gs_table_entry *entry = gs_order_after(order, gs_slice_make(key.bytes, key.length), &place);
-    *ret_has = entry != NULL && entry->key.length > key.length && memcmp(entry->key.bytes, key.bytes, key.length) == 0;
+    const bool has =
+        entry != NULL && entry->key.length > key.length && memcmp(entry->key.bytes, key.bytes, key.length) == 0;
     gs_buffer_close(&key);
+    return has;
 }
 
 int gs_volatile_admit(const struct gs_core *core, struct gs_slice type, uint32_t ttl_ms, struct gs_problem *problem) {
     bool was = gs_volatile_ttl_ms(core, type) > 0;
-    bool has = false;
-    if (was != (ttl_ms > 0)) {
-        has_any(was ? &core->volatiles->listed : &core->cells.listed, type, &has);
-    }
-    if (has) {
+    if (was != (ttl_ms > 0) && has_any(was ? &core->volatiles->listed : &core->cells.listed, type)) {
         return gs_problem_set(problem, GS_EVOLATILE, "/lifetime/kind", "the type still has %s aggregates",
                               was ? "volatile" : "durable");
     }

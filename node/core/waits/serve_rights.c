@@ -4,6 +4,7 @@
 #include "node/core/drain/drain.h"
 #include "node/core/home/follow.h"
 #include "node/core/home/home.h"
+#include "node/core/index/where.h"
 #include "node/core/origins/registry.h"
 #include "node/core/peers/keepers.h"
 #include "node/core/peers/peer.h"
@@ -27,10 +28,7 @@ struct holding {
 
 static int find_held(void *context, const struct gs_rights *rights) {
     struct holding *holding = context;
-    bool same = rights->path.depth == holding->path->depth;
-    for (uint32_t i = 0; same && i < rights->path.depth; i++) {
-        same = gs_slice_compare(rights->path.names[i], holding->path->names[i]) == 0;
-    }
+    const bool same = gs_index_is_path(&rights->path, holding->path);
     for (uint32_t i = 0; same && i < rights->count; i++) {
         if (gs_drain_may_spend(holding->core, &rights->holders[i].origin) &&
             __builtin_add_overflow(holding->held, rights->holders[i].rights, &holding->held)) {
