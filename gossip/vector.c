@@ -58,6 +58,10 @@ int gs_vector_set(struct gs_vector *vector, const struct gs_head *head) {
     return 0;
 }
 
+int gs_vector_raise(struct gs_vector *vector, const struct gs_head *head) {
+    return head->seq > gs_vector_seq(vector, &head->origin) ? gs_vector_set(vector, head) : 0;
+}
+
 void gs_vector_remove(struct gs_vector *vector, const gs_origin *origin) {
     const struct gs_head *head = gs_vector_find(vector, origin);
     if (head != NULL) {

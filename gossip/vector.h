@@ -34,6 +34,8 @@ uint64_t gs_vector_seq(const struct gs_vector *vector, const gs_origin *origin);
 uint64_t gs_vector_lacking(const struct gs_vector *has, const struct gs_vector *wanted);
 /* Sets (adds or replaces) a head. 0 or GS_ETOOBIG past GS_VECTOR_MAX origins. */
 int gs_vector_set(struct gs_vector *vector, const struct gs_head *head);
+/* Calls gs_vector_set if the head is later than the one that the vector has for its origin. */
+int gs_vector_raise(struct gs_vector *vector, const struct gs_head *head);
 /* Takes a head out, if it is there. */
 void gs_vector_remove(struct gs_vector *vector, const gs_origin *origin);
 /* Copies `from` over `vector`. */

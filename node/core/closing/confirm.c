@@ -205,8 +205,7 @@ bool gs_closing_may_be_a_rival(const struct gs_core *core, const struct gs_origi
 const char *gs_closing_find_unlinked(const struct gs_core *core) {
     for (uint32_t i = 0; i < core->config.trust->count; i++) {
         const struct gs_trust_entry *trusted = &core->config.trust->entries[i];
-        if (memcmp(&trusted->key, &core->config.keys.public_key, sizeof trusted->key) != 0 &&
-            gs_stable_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key) &&
+        if (gs_stable_counts(core, trusted) && !gs_relay_reaches(core, &trusted->key) &&
             !gs_suspension_holds(core, &trusted->key)) {
             return trusted->region;
         }

@@ -71,10 +71,7 @@ static void raise_target(struct gs_core *core, const struct gs_vector *vector) {
     struct gs_vector *target = &core->catch_up->target;
     core->catch_up->target_wall_ms = gs_clocks_now(core);
     for (uint32_t i = 0; i < vector->count; i++) {
-        const struct gs_head *head = &vector->heads[i];
-        if (head->seq > gs_vector_seq(target, &head->origin)) {
-            (void)gs_vector_set(target, head); /* a full vector omits the origin */
-        }
+        (void)gs_vector_raise(target, &vector->heads[i]); /* a full vector omits the origin */
     }
 }
 

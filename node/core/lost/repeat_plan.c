@@ -220,8 +220,8 @@ static void follow_history(struct planning *planning, const struct gs_event_chan
 }
 
 static void raise_seen(struct gs_vector *seen, const struct gs_head *head) {
-    if (head != NULL && head->seq > gs_vector_seq(seen, &head->origin)) {
-        (void)gs_vector_set(seen, head); /* an origin that does not fit counts as unseen */
+    if (head != NULL) {
+        (void)gs_vector_raise(seen, head); /* an origin that does not fit counts as unseen */
     }
 }
 

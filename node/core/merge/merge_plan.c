@@ -157,7 +157,7 @@ static int raise_past(const struct gs_core *core, const struct gs_head *head) {
     struct gs_vector *past = &core->merge->plan->past;
     const struct gs_head *applied = head != NULL ? gs_vector_find(&core->origins.applied, &head->origin) : NULL;
     head = applied == NULL || applied->seq < head->seq ? applied : head;
-    return head != NULL && head->seq > gs_vector_seq(past, &head->origin) ? gs_vector_set(past, head) : 0;
+    return head != NULL ? gs_vector_raise(past, head) : 0;
 }
 
 /* Adds the origin's last event in the log, and all that it depends on. */

@@ -14,7 +14,7 @@ int gs_registry_advance(struct gs_core *core, struct gs_origin_state *state, con
     for (uint32_t i = 0; i < head->dep_count; i++) {
         struct gs_head dep;
         gs_batch_dep(head, i, &dep);
-        if (gs_vector_seq(&state->witnessed, &dep.origin) < dep.seq && gs_vector_set(&state->witnessed, &dep) != 0) {
+        if (gs_vector_raise(&state->witnessed, &dep) != 0) {
             return GS_ENOMEM;
         }
     }

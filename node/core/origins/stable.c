@@ -21,10 +21,7 @@ int gs_stable_known(const struct gs_core *core, const gs_public_key *key, struct
         }
         error = gs_vector_set(ret_vector, &core->log.stored.heads[i]);
         for (uint32_t j = 0; error == 0 && j < origin->witnessed.count; j++) {
-            const struct gs_head *head = &origin->witnessed.heads[j];
-            if (gs_vector_seq(ret_vector, &head->origin) < head->seq) {
-                error = gs_vector_set(ret_vector, head);
-            }
+            error = gs_vector_raise(ret_vector, &origin->witnessed.heads[j]);
         }
     }
     return error;

@@ -304,7 +304,7 @@ void gs_sync_count_sends(struct gs_core *core, const struct gs_update *update) {
 static int note_sender(struct gs_peer_state *peer, const struct gs_batch_head *head, uint64_t *events) {
     struct gs_head has = {.origin = head->origin, .seq = gs_batch_last_seq(head), .hash = head->hash};
     *events += head->count;
-    return gs_vector_seq(&peer->known, &has.origin) < has.seq ? gs_vector_set(&peer->known, &has) : 0;
+    return gs_vector_raise(&peer->known, &has);
 }
 
 static void note_delivery(const struct gs_core *core, struct gs_peer_state *peer, const struct gs_batch_head *head) {

@@ -14,9 +14,7 @@ static int include(struct gs_judging *judging, const gs_origin *origin, uint64_t
     const struct gs_head head = {.origin = *origin, .seq = seq};
     const uint64_t first = gs_vector_seq(&judging->first_rollbacks, origin);
     const int error = first == 0 || seq < first ? gs_vector_set(&judging->first_rollbacks, &head) : 0;
-    return error == 0 && seq > gs_vector_seq(&judging->last_rollbacks, origin)
-               ? gs_vector_set(&judging->last_rollbacks, &head)
-               : error;
+    return error != 0 ? error : gs_vector_raise(&judging->last_rollbacks, &head);
 }
 
 static int add(struct gs_core *core, const struct gs_delta *delta, const gs_origin *origin, uint64_t seq) {

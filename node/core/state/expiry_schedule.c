@@ -78,7 +78,7 @@ static int add_events(struct gs_vector *vector, const struct gs_cell *cell) {
     for (uint32_t i = 0; i < context->count && error == 0; i++) {
         const gs_origin *origin = &context->entries[i].origin;
         const struct gs_head head = {.origin = *origin, .seq = gs_context_seq(context, origin)};
-        error = gs_vector_seq(vector, origin) < head.seq ? gs_vector_set(vector, &head) : 0;
+        error = gs_vector_raise(vector, &head);
     }
     return error;
 }

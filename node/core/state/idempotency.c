@@ -248,11 +248,9 @@ static void make_room(struct gs_core *core) {
     for (int i = 0; i < ROOM_STEPS && core->idempotency->table.count > core->config.idempotency_max; i++) {
         const struct gs_idempotency_entry *oldest = core->idempotency->oldest;
         if (oldest->number <= core->idempotency->leaving.released || core->idempotency->table.count > most) {
-            if (gs_vector_seq(&core->idempotency->left, &oldest->origin) < oldest->seq) {
-                /* If the vector is full, a conflict may go unreported. */
-                (void)gs_vector_set(&core->idempotency->left,
-                                    &(struct gs_head){.origin = oldest->origin, .seq = oldest->seq});
-            }
+            /* If the vector is full, a conflict may go unreported. */
+            (void)gs_vector_raise(&core->idempotency->left,
+                                  &(struct gs_head){.origin = oldest->origin, .seq = oldest->seq});
             drop_oldest(core);
         } else if (!gather(core)) {
             break;

@@ -24,8 +24,7 @@ static bool counts(const struct gs_core *core, const struct gs_trust_entry *trus
 }
 
 static int raise_head(struct gs_vector *vector, const gs_origin *origin, uint64_t seq) {
-    const struct gs_head head = {.origin = *origin, .seq = seq};
-    return seq > gs_vector_seq(vector, origin) ? gs_vector_set(vector, &head) : 0;
+    return gs_vector_raise(vector, &(struct gs_head){.origin = *origin, .seq = seq});
 }
 
 /* A region may have lost its disk since it wrote a batch, so the log counts only while no link brings its vector. */

@@ -21,8 +21,7 @@
 enum { DECLARED_WAIT_MS = 1000 /* remains for the `storedIn` of an action, even if its homes were slow to arrive */ };
 
 static int need(struct gs_vector *needed, const gs_origin *origin, uint64_t seq) {
-    struct gs_head head = {.origin = *origin, .seq = seq};
-    return seq > gs_vector_seq(needed, origin) ? gs_vector_set(needed, &head) : 0;
+    return gs_vector_raise(needed, &(struct gs_head){.origin = *origin, .seq = seq});
 }
 
 static int need_shown(struct gs_core *core, const struct gs_write *write, struct gs_vector *needed) {
