@@ -8,7 +8,8 @@ simulation = static_library('simulation', files(
   'floors.c', 'return_history.c', 'rollbacks.c', 'sessions.c', 'tally.c',
   ),
   objects: store_lib.extract_objects(
-    'index/aggregate_log.c', 'index/published_ops.c', 'index/version_list.c', 'log/base.c', 'log/truncate.c',
+    'index/aggregate_log.c', 'index/published_ops.c', 'index/version_list.c', 'log/base.c', 'log/row.c',
+    'log/truncate.c',
   ),
   dependencies: [core, script, verdicts, test_batches, math],
   include_directories: root_include,
