@@ -28,8 +28,8 @@ static const char *const currencies[] = {"€",   "$",   "£",   "¥",   "₽", 
                                          "EUR", "USD", "GBP", "CHF", "PLN", "zł", "Kč", "kr", "Ft"};
 
 static bool begins(struct gs_slice text, const char *with) {
-    size_t length = strlen(with);
-    return text.length >= length && memcmp(text.bytes, with, length) == 0;
+    return text.length > 0 && text.bytes[0] == (uint8_t)with[0] && text.length >= strlen(with) &&
+           memcmp(text.bytes, with, strlen(with)) == 0;
 }
 
 /* One character of the text, as plain ASCII; 0 if it has no place in a number. */

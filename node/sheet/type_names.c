@@ -7,12 +7,6 @@
 
 enum { NAME_BYTES_MAX = 64 };
 
-static bool is_among(const char *words, const char *word) {
-    char spaced[NAME_BYTES_MAX + 3];
-    (void)snprintf(spaced, sizeof spaced, " %s ", word);
-    return strstr(words, spaced) != NULL;
-}
-
 static bool read_scalar(const char *word, enum gs_sheet_kind *ret_kind) {
     static const char *const words[] = {
         [GS_SHEET_ANY] = " enum object table any map dict dictionary list array vector2 vector3 vector4 vec2 vec3 "
@@ -25,8 +19,10 @@ static bool read_scalar(const char *word, enum gs_sheet_kind *ret_kind) {
         [GS_SHEET_SWITCH] = " bool boolean ",
         [GS_SHEET_LIST] = "",
         [GS_SHEET_VALUE] = " json "};
+    char spaced[NAME_BYTES_MAX + 3];
+    (void)snprintf(spaced, sizeof spaced, " %s ", word);
     for (enum gs_sheet_kind kind = GS_SHEET_ANY; kind <= GS_SHEET_VALUE; kind++) {
-        if (is_among(words[kind], word)) {
+        if (strstr(words[kind], spaced) != NULL) {
             *ret_kind = kind;
             return true;
         }
@@ -41,6 +37,9 @@ static bool read_list(const char *word, char ret_element[NAME_BYTES_MAX]) {
                                                {"list[", "]"},  {"array[", "]"},  {"list,", ""},     {"array,", ""},
                                                {"list_", ""},   {"array_", ""},   {"repeated ", ""}, {"", "_list"},
                                                {"", "_array"},  {"", "list"},     {"", "array"}};
+    if (strpbrk(word, "[< ") == NULL && strstr(word, "list") == NULL && strstr(word, "array") == NULL) {
+        return false; /* each notation has one of these, and an export asks about every id */
+    }
     for (size_t i = 0; i < sizeof notations / sizeof *notations; i++) {
         const size_t before = strlen(notations[i][0]);
         const int length = (int)strlen(word) - (int)before - (int)strlen(notations[i][1]);
