@@ -40,7 +40,7 @@ struct exporting {
     struct gs_export_style style;
 
     char type[NAME_SIZE]; /* the one that is being written */
-    bool has_homes;
+    bool has_homes, is_terminal;
     FILE *out;
     FILE *kept; /* a table's temporary file: for each row two lengths, the id and the canonical state */
     struct gs_export_columns columns;
@@ -52,7 +52,7 @@ static int complain(void) {
 
 /* Takes one pass, because each lookup would skip the state again. A state without fields becomes {"gs.empty":true},
  * because a row with nothing but an id is not imported. */
-static struct gs_export_item read_item(struct gs_slice map) {
+static struct gs_export_item read_item(struct gs_slice map, struct gs_slice hidden) {
     static const char empty[] = "\x81\xa8" GS_IMPORT_EMPTY "\xc3";
     struct gs_export_item item = {};
     for (struct gs_items each = gs_items_of(map); gs_items_next(&each);) {
@@ -65,6 +65,14 @@ static struct gs_export_item read_item(struct gs_slice map) {
           : gs_slice_is(each.name, "rights")      ? &item.rights
           : gs_slice_is(each.name, "conflicts")   ? &item.conflicts
                                                   : &(struct gs_slice){}) = each.value;
+    }
+    for (struct gs_items each = gs_items_of(hidden); gs_items_next(&each);) {
+        *(gs_slice_is(each.name, "usedNames")      ? &item.names
+          : gs_slice_is(each.name, "types")        ? &item.types
+          : gs_slice_is(each.name, "timers")       ? &item.timers
+          : gs_slice_is(each.name, "seasons")      ? &item.seasons
+          : gs_slice_is(each.name, "hyperloglogs") ? &item.hyperloglogs
+                                                   : &(struct gs_slice){}) = each.value;
     }
     item.state = item.state.length > 1 ? item.state : gs_slice_make(empty, sizeof empty - 1);
     return item;
@@ -86,7 +94,13 @@ static int write_line(struct exporting *exporting, struct gs_slice id, struct gs
         gs_json_value(&line, NULL, each.value);
     }
     gs_json_end_object(&line);
-    gs_cli_print_line(exporting->out, &line);
+    gs_buffer_byte(&line, '\n');
+    if (exporting->is_terminal) {
+        gs_print_lines(exporting->out, gs_contents_of(&line));
+    } else {
+        (void)fwrite(line.bytes, 1, line.length, exporting->out);
+    }
+    gs_buffer_close(&line);
     return 0;
 }
 
@@ -103,9 +117,9 @@ static int spool(struct exporting *exporting, struct gs_slice id, struct gs_slic
 
 /* Writes an item's state, with the notations as further fields. */
 static int take_item(struct exporting *exporting, struct gs_slice map, struct gs_slice hidden) {
-    const struct gs_export_item item = read_item(map);
+    const struct gs_export_item item = read_item(map, hidden);
     const char *const names[] = {GS_IMPORT_NAMES, GS_IMPORT_TYPES, GS_IMPORT_EXPIRY};
-    const struct gs_slice values[] = {gs_map_get(hidden, "usedNames"), gs_map_get(hidden, "types"), item.expiry};
+    const struct gs_slice values[] = {item.names, item.types, item.expiry};
     const struct gs_slice id = gs_item_text(item.id);
     const struct gs_slice state = item.state;
     struct gs_buffer row = {};
@@ -119,7 +133,7 @@ static int take_item(struct exporting *exporting, struct gs_slice map, struct gs
             gs_items_set(&row, gs_characters_of(names[i]), values[i]);
         }
     }
-    gs_export_summary_see(&exporting->summary, &item, hidden);
+    gs_export_summary_see(&exporting->summary, &item);
     exporting->has_homes |= item.home.length > 0;
     status = status != 0 ? status : (exporting->is_table ? spool : write_line)(exporting, id, gs_contents_of(&row));
     gs_buffer_close(&row);
@@ -149,14 +163,17 @@ static int fetch(struct exporting *exporting) {
         gs_buffer_append(&path, next.bytes, next.length);
         gs_buffer_byte(&path, '\0');
         status = ask(exporting, (const char *)path.bytes, true);
-        const struct gs_slice page = exporting->client.json;
-        struct gs_items hidden = gs_show_items(page, "hidden");
-        for (struct gs_items each = gs_show_items(page, "items");
-             status == 0 && gs_items_next(&each) && gs_items_next(&hidden);) {
-            status = take_item(exporting, each.value, hidden.value);
+        struct gs_items items = {}, hidden = {};
+        next = (struct gs_slice){};
+        for (struct gs_items each = gs_items_of(exporting->client.json); gs_items_next(&each);) { /* in one pass */
+            items = gs_slice_is(each.name, "items") ? gs_items_of(each.value) : items;
+            hidden = gs_slice_is(each.name, "hidden") ? gs_items_of(each.value) : hidden;
+            next = gs_slice_is(each.name, "next") ? gs_item_text(each.value) : next;
         }
-        exporting->summary.erased += gs_show_number(page, "erased");
-        next = gs_map_text(page, "next");
+        while (status == 0 && gs_items_next(&items) && gs_items_next(&hidden)) {
+            status = take_item(exporting, items.value, hidden.value);
+        }
+        exporting->summary.erased += gs_show_number(exporting->client.json, "erased");
     } while (status == 0 && next.length > 0);
     gs_buffer_close(&path);
     return status;
@@ -200,11 +217,10 @@ static int write_table(struct exporting *exporting) {
     struct gs_buffer out = {0};
     struct gs_buffer item = {0};
     size_t lengths[2];
-    bool is_terminal = isatty(fileno(exporting->out)) == 1;
     gs_export_columns_settle(&exporting->columns);
     gs_buffer_text(&out, exporting->style.is_for_excel ? "\xef\xbb\xbf" : ""); /* Excel needs this BOM */
     gs_export_write_header(&exporting->columns, &exporting->style, &out);
-    flush_row(exporting->out, is_terminal, &out);
+    flush_row(exporting->out, exporting->is_terminal, &out);
     int error = fseek(exporting->kept, 0, SEEK_SET) != 0 ? GS_EIO : 0;
     while (error == 0 && fread(lengths, sizeof lengths, 1, exporting->kept) == 1) {
         const size_t length = lengths[0] + lengths[1];
@@ -216,7 +232,7 @@ static int write_table(struct exporting *exporting) {
         }
         gs_export_write_row(&exporting->columns, &exporting->style, gs_slice_make(to, lengths[0]),
                             gs_slice_make(to + lengths[0], lengths[1]), &out);
-        flush_row(exporting->out, is_terminal, &out);
+        flush_row(exporting->out, exporting->is_terminal, &out);
     }
     gs_buffer_close(&out);
     gs_buffer_close(&item);
@@ -254,6 +270,7 @@ static int write_type(struct exporting *exporting, const struct output *output) 
         return cannot_write(output->path);
     }
     exporting->has_homes = false;
+    exporting->is_terminal = isatty(fileno(exporting->out)) == 1;
     exporting->kept = exporting->is_table ? tmpfile() : NULL;
     int status = exporting->is_table && exporting->kept == NULL ? complain() : in_each_shard(exporting, fetch);
     status = status == 0 && exporting->is_table ? write_table(exporting) : status;

@@ -6,17 +6,16 @@
 
 #include <inttypes.h>
 
-void gs_export_summary_see(struct gs_export_summary *summary, const struct gs_export_item *item,
-                           struct gs_slice hidden) {
+void gs_export_summary_see(struct gs_export_summary *summary, const struct gs_export_item *item) {
     const bool is_logged = gs_items_of(item->vector).left > 0;
     summary->aggregates++;
     summary->unlogged += !is_logged;
     summary->events += is_logged ? (uint64_t)gs_item_integer(item->version) : 0;
     summary->rights += gs_items_of(item->rights).left;
     summary->conflicts += gs_items_of(item->conflicts).left;
-    summary->timers += gs_show_number(hidden, "timers");
-    summary->seasons += gs_show_number(hidden, "seasons");
-    summary->hyperloglogs += gs_show_number(hidden, "hyperloglogs");
+    summary->timers += (uint64_t)gs_item_integer(item->timers);
+    summary->seasons += (uint64_t)gs_item_integer(item->seasons);
+    summary->hyperloglogs += (uint64_t)gs_item_integer(item->hyperloglogs);
 }
 
 static void print_count(const char *label, uint64_t count) {

@@ -10,14 +10,13 @@ struct gs_export_summary {
     uint32_t types_with_homes;
 };
 
-/* The encoded members of an item of a list at a moment. An absent one is empty. */
+/* The encoded members of an item of a list at a moment, and of its element of `hidden`. An absent one is empty. */
 struct gs_export_item {
     struct gs_slice id, state, expiry, home, vector, version, rights, conflicts;
+    struct gs_slice names, types, timers, seasons, hyperloglogs;
 };
 
-/* Counts an item, with its element of `hidden`. */
-void gs_export_summary_see(struct gs_export_summary *summary, const struct gs_export_item *item,
-                           struct gs_slice hidden);
+void gs_export_summary_see(struct gs_export_summary *summary, const struct gs_export_item *item);
 /* Asks for the bans, and prints the summary on standard error. */
 void gs_export_summary_print(struct gs_export_summary *summary, struct gs_cli_client *client);
 
