@@ -40,6 +40,7 @@ model_lib = static_library(
     'render/document.c',
     'render/event_changes.c',
     'render/forks.c',
+    'render/hidden.c',
     'render/quarantine.c',
     'render/result.c',
     'render/stability.c',

@@ -72,7 +72,6 @@ service_route_sources = files(
   'history/season.c',
   'history/state_past.c',
   'history/moment.c',
-  'history/hidden.c',
   'state/state_put.c',
   'state/state_read.c',
   'history/holdings.c',

@@ -21,6 +21,7 @@
 #include "node/core/volatile/volatile.h"
 #include "node/model/internal_types.h"
 #include "node/model/render/document.h"
+#include "node/model/render/hidden.h"
 #include "node/model/view.h"
 
 #include <globalstate/expiry.h>
@@ -257,7 +258,9 @@ static void copy_fields(const struct gs_schema *schema, struct gs_command *comma
     }
 }
 
-/* Visiting all fields would unpack the aggregate, so the service does that with a copy. */
+enum { SURVEYED_BYTES_MAX = 4096 }; /* the packer leaves smaller aggregates unpacked */
+
+/* Visiting all fields would unpack a large aggregate, so the service does that with a copy. */
 static void add_extras(struct gs_core *core, struct gs_command *command, struct gs_slice id, uint32_t index) {
     const struct gs_slice type = command->request.list.type;
     const struct gs_rules *rules = gs_rules_find(core, type);
@@ -268,10 +271,13 @@ static void add_extras(struct gs_core *core, struct gs_command *command, struct 
     aggregate = aggregate != NULL ? aggregate : core->cells.empty;
     struct gs_buffer extra = {0};
     struct gs_report report = {.core = core, .arena = &command->arena};
-    if (command->request.list.with_states) {
-        gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &extra);
+    const struct gs_schema *schema = rules != NULL ? &rules->schema : NULL;
+    if (!command->request.list.with_states) {
+        gs_aggregate_write_used_names(aggregate, schema, &extra);
+    } else if (gs_aggregate_unpacked_bytes(aggregate) < SURVEYED_BYTES_MAX) {
+        gs_hidden_write(aggregate, schema, &extra);
     } else {
-        gs_aggregate_write_used_names(aggregate, rules != NULL ? &rules->schema : NULL, &extra);
+        gs_aggregate_encode(aggregate, GS_ENCODE_FULL, &extra);
     }
     command->result.list.extras[index] = gs_report_slice(&report, gs_contents_of(&extra));
     command->result.list.updated[index] = cell != NULL ? cell->updated : 0;

@@ -18,7 +18,7 @@ struct gs_list_request {
     uint32_t where_count;
     struct gs_slice order;
     bool with_names;  /* also return each aggregate's used `once` names, in `extras` */
-    bool with_states; /* also return the encoded states in `extras`, and `updated` and `fields` */
+    bool with_states; /* also return `updated`, `fields`, and in `extras` the JSON `Hidden` or the encoded state */
     bool ids_only;    /* return `ids` instead of `views`, and load no state */
     /* return only the number of aggregates; if `type` is empty, count all types except the internal ones */
     bool count_only;

@@ -5,9 +5,9 @@
 #include "node/base/table.h"
 #include "node/history/locate.h"
 #include "node/model/internal_types.h"
+#include "node/model/render/hidden.h"
 #include "node/runtime/gateway/cursor.h"
 #include "node/runtime/gateway/renames.h"
-#include "node/service/history/hidden.h"
 #include "node/service/history/look.h"
 #include "node/service/request/query.h"
 #include "node/service/request/text.h"
@@ -186,6 +186,20 @@ static int add_changed(struct gs_request *request, struct gs_buffer *out, const 
     return error != 0 || version == 1 || has_changed ? error : write_earlier(page, cursor, version - 1, out);
 }
 
+static int write_hidden(struct page *page, struct gs_slice extra) {
+    if (extra.bytes[0] == '{') { /* an encoded state is a MessagePack array */
+        gs_json_raw(&page->hidden, NULL, extra);
+        return 0;
+    }
+    struct gs_aggregate *copy = NULL;
+    const int error = gs_aggregate_decode(extra.bytes, extra.length, NULL, &copy);
+    if (error == 0) {
+        gs_hidden_write(copy, &page->schema, &page->hidden);
+    }
+    gs_aggregate_free(copy);
+    return error;
+}
+
 /* Returns 1 if the type has further aggregates, 0 or an error. */
 static int add_unchanged(struct page *page, struct gs_buffer *out) {
     const struct gs_list_result *list = &page->list->result.list;
@@ -198,12 +212,7 @@ static int add_unchanged(struct page *page, struct gs_buffer *out) {
             error = is_later(page, page->after, list->views[i]->version, &has_changed);
         }
         if (error == 0 && !has_changed) {
-            struct gs_aggregate *copy = NULL;
-            error = gs_aggregate_decode(list->extras[i].bytes, list->extras[i].length, NULL, &copy);
-            if (error == 0) {
-                gs_hidden_write(copy, &page->schema, &page->hidden);
-            }
-            gs_aggregate_free(copy);
+            error = write_hidden(page, list->extras[i]);
             gs_json_raw(out, NULL, list->views[i]->json);
             page->count++;
         }

@@ -1,6 +1,6 @@
 /* What an aggregate has beyond the values in its state document, for exports. */
-#ifndef GS_NODE_SERVICE_HISTORY_HIDDEN_H
-#define GS_NODE_SERVICE_HISTORY_HIDDEN_H
+#ifndef GS_NODE_MODEL_RENDER_HIDDEN_H
+#define GS_NODE_MODEL_RENDER_HIDDEN_H
 
 #include <globalstate/aggregate.h>
 

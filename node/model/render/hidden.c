@@ -1,4 +1,4 @@
-#include "node/service/history/hidden.h"
+#include "node/model/render/hidden.h"
 
 #include <globalstate/fields.h>
 #include <globalstate/json_document.h>
