@@ -115,11 +115,26 @@ static void put(struct coder *coder, uint64_t number) {
     gs_version_number_write(number, &coder->out[NUMBERS]);
 }
 
+/* Whether one of eight bytes can begin a header. The XOR makes such a byte 0, and the subtraction sets its top bit. */
+static bool may_have_header(const uint8_t *bytes) {
+    const uint64_t ones = UINT64_MAX / 0xff;
+    uint64_t word;
+    memcpy(&word, bytes, sizeof word);
+    const uint64_t strings = word ^ STR8 * ones, bins = word ^ BIN8 * ones;
+    return ((((strings - ones) & ~strings) | ((bins - ones) & ~bins)) & 0x80 * ones) != 0;
+}
+
 /* The offset of the first two bytes that look like the header of a key, a hash or a long string, or else the length. */
 static size_t find_header(const uint8_t *bytes, size_t length) {
-    for (size_t at = 0; at + 2 <= length; at++) {
-        if (bytes[at] == STR8 || (bytes[at] == BIN8 && (bytes[at + 1] == KEY_SIZE || bytes[at + 1] == GS_HASH_SIZE))) {
-            return at;
+    for (size_t at = 0; at + 2 <= length;) {
+        while (at + 8 <= length && !may_have_header(bytes + at)) {
+            at += 8;
+        }
+        for (const size_t end = at + 8; at < end && at + 2 <= length; at++) {
+            const uint8_t size = bytes[at + 1];
+            if (bytes[at] == STR8 || (bytes[at] == BIN8 && (size == KEY_SIZE || size == GS_HASH_SIZE))) {
+                return at;
+            }
         }
     }
     return length;
