@@ -350,12 +350,13 @@ static int add_month(struct reader *reader, int number, uint64_t *ret_from) {
     return error;
 }
 
-/* A page can end in a later segment, so the link's last one is right only for a record that was found by its origin. */
+/* A page can end in a later segment, so the link's last one may lack a record that was read by its position. */
 static uint64_t last_segment(struct gs_history_reader *base) {
     struct reader *reader = reader_of(base);
     PGresult *result = NULL;
-    if (reader->asked == 0 || !reader->link->is_compact) {
-        return gs_pg_log_opened(reader->link);
+    const uint64_t opened = gs_pg_log_opened(reader->link, reader->asked);
+    if (opened != 0 || reader->asked == 0 || !reader->link->is_compact) {
+        return opened;
     }
     const int error = gs_pg_run_numbers(reader->link, "versions", &reader->asked, 1, &result);
     const uint64_t last = error == 0 && PQntuples(result) > 0 ? gs_pg_number(result, 0, 1) : 0;

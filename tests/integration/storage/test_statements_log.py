@@ -109,6 +109,13 @@ class Plain(unittest.TestCase):
         for n, one in enumerate(merged):
             self.assertEqual([each["eventId"] for each in one["events"]], log[f"player/p{n}"])
 
+        begun, paths = len(self.server.log()), [f"/state/player/p{n}/erase" for n in range(10)]
+        for path in paths:
+            succeed(self.eu.call("POST", path, {"reason": "on request"}))
+        wait_for("the erasures", lambda: all(self.get(path)["status"] == "completed" for path in paths), 60)
+        self.assertLess(len(re.findall("execute (?:versions|projected):", self.server.log()[begun:])),
+                        len(paths) * EVENTS // PLAYERS, "fewer lookups than rewritten records")
+
 
 class Compact(Plain):
     layout = "compact"

@@ -51,8 +51,9 @@ static void close_opened(struct opened *opened) {
     opened->last = 0;
 }
 
-uint64_t gs_pg_log_opened(const struct gs_pg_link *link) {
-    return link->opened != NULL ? link->opened->records.last : 0;
+uint64_t gs_pg_log_opened(const struct gs_pg_link *link, uint64_t position) {
+    const struct opened *opened = link->opened != NULL ? &link->opened->records : NULL;
+    return opened != NULL && (position == 0 || gs_segment_find(&opened->segment, position) != NULL) ? opened->last : 0;
 }
 
 void gs_pg_log_forget(struct gs_pg_link *link) {
@@ -251,26 +252,26 @@ static int answer_rows(struct query *query, const struct gs_pg_parameters *given
     return read_range(query);
 }
 
-static int answer_row(struct query *query, const struct gs_pg_parameters *given) {
+static int read_row(struct query *query, const char *name, const struct gs_pg_parameters *given) {
     PGresult *page = NULL;
     query->last = number_at(given->values[0]);
     query->after = query->last - 1;
-    int error = gs_pg_link_run(query->link, "log_row", given, &page);
+    int error = gs_pg_link_run(query->link, name, given, &page);
     error = error != 0 ? error : take_page(query, page);
+    if (error == 0 && PQntuples(query->result) == 1 && PQnfields(page) > PROJECTED &&
+        !set_number(query->result, 0, PROJECTED, gs_pg_number(page, 0, PROJECTED))) {
+        error = GS_ENOMEM;
+    }
     PQclear(page);
     return error;
 }
 
+static int answer_row(struct query *query, const struct gs_pg_parameters *given) {
+    return read_row(query, "log_row", given);
+}
+
 static int answer_row_to_rewrite(struct query *query, const struct gs_pg_parameters *given) {
-    PGresult *projected = NULL;
-    int error = answer_row(query, given);
-    error = error != 0 ? error : gs_pg_run_numbers(query->link, "projected", NULL, 0, &projected);
-    if (error == 0 && PQntuples(query->result) == 1 &&
-        !set_number(query->result, 0, PROJECTED, gs_pg_number(projected, 0, 0))) {
-        error = GS_ENOMEM;
-    }
-    PQclear(projected);
-    return error;
+    return read_row(query, "row_to_rewrite", given);
 }
 
 static int find_lacking(struct query *query, uint64_t *ret_position) {

@@ -15,8 +15,9 @@ int gs_pg_log_run(struct gs_pg_link *link, const char *name, const struct gs_pg_
 /* Completes `row`, of which the position is set, from the records of the segment that ends at `last`. The row is valid
  * until the link is used again. Returns false if the segment is damaged or lacks it. */
 bool gs_pg_log_open(struct gs_pg_link *link, struct gs_slice records, uint64_t last, struct gs_log_row *row);
-/* The last position of the segment whose records the link has opened last, or 0. */
-uint64_t gs_pg_log_opened(const struct gs_pg_link *link);
+/* The last position of the segment whose records the link has opened last, or 0. Unless `position` is 0, that
+ * record must be among the decoded ones. */
+uint64_t gs_pg_log_opened(const struct gs_pg_link *link, uint64_t position);
 /* Frees the segment that the link has opened last. */
 void gs_pg_log_forget(struct gs_pg_link *link);
 

@@ -11,15 +11,16 @@ enum { ALL_ROLES = GS_PG_WRITER | GS_PG_PROJECTOR | GS_PG_READER };
 #define SEGMENT_AT                                                                                            \
     "(SELECT * FROM log_segments WHERE last_position >= $1::bigint ORDER BY last_position LIMIT 1) AS found " \
     "WHERE first_position <= $1::bigint"
+#define LOG_ROW                                                                                                \
+    "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint UNION ALL SELECT last_position, NULL, " \
+    "first_position, 0, NULL, records FROM " SEGMENT_AT                                                        \
+    " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)"
 
 const struct gs_pg_statement gs_pg_compact_log_statements[] = {
     {"log_page", "SELECT " ROW_COLUMNS " FROM log_page($1, $2, $3, $4)", ALL_ROLES},
     /* The same for one position. */
-    {"log_row",
-     "SELECT " ROW_COLUMNS " FROM delta_log WHERE position = $1::bigint UNION ALL SELECT last_position, NULL, "
-     "first_position, 0, NULL, records FROM " SEGMENT_AT
-     " AND NOT EXISTS (SELECT FROM delta_log WHERE position = $1::bigint)",
-     GS_PG_WRITER | GS_PG_READER},
+    {"log_row", LOG_ROW, GS_PG_WRITER | GS_PG_READER},
+    {"row_to_rewrite", "SELECT *, (SELECT position FROM projection) FROM (" LOG_ROW ") AS stored", GS_PG_WRITER},
     /* The same for several, as far as they fit. Rows come first, and have their version lists. */
     {"rows_at",
      "SELECT " ROW_COLUMNS ", (SELECT list FROM event_versions WHERE position = page.position AND origin IS NOT NULL) "
@@ -51,7 +52,6 @@ const struct gs_pg_statement gs_pg_compact_log_statements[] = {
      "ON true",
      GS_PG_WRITER | GS_PG_READER},
     {"outlines", "SELECT origin, outline FROM log_segment_origins WHERE segment = $1::bigint", ALL_ROLES},
-    {"projected", "SELECT position FROM projection", GS_PG_WRITER | GS_PG_PROJECTOR},
     {"project",
      "UPDATE projection SET position = $2::bigint, written_at = now() WHERE position = $1::bigint AND ($3::bytea = '' "
      "OR coalesce((SELECT checksum = $3::bytea FROM delta_log WHERE position = $2::bigint), (SELECT first_position <= "
