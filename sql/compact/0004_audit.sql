@@ -375,7 +375,10 @@ BEGIN
             SELECT to_timestamp(min(minute) * 60), to_timestamp(max(minute) * 60 + 60) INTO early, late FROM audit_forms
             WHERE number BETWEEN place AND place + 4095 AND (of_kind = '' OR kind = of_kind)
                 AND minute BETWEEN since_ms / 60000 AND until_ms / 60000;
-            piece := format('stored BETWEEN %s AND %s', place, place + 4095);
+            IF prefix = '' AND of_kind IN ('', 'write') THEN -- other kinds rarely fill a page from one block
+                above := greatest(above, audit_page_start(place, below, early, late, since, until, of_kind, size));
+            END IF;
+            piece := format('stored BETWEEN %s AND %s', greatest(place, above), place + 4095);
             blocks := blocks + 1;
             IF early IS NULL AND since_ms > 0 THEN
                 place := audit_period_end(place, since_ms, until_ms) & ~4095::bigint;

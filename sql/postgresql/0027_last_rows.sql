@@ -37,4 +37,30 @@ BEGIN
 END $$;
 GRANT EXECUTE ON FUNCTION last_events, last_requests TO PUBLIC; -- the caller's rights on the tables apply
 
+-- A number above which the block at `place` has `size` matches, or NULL. With this bound, audit_search looks up the
+-- texts of one page instead of the whole block. Only the compact layout calls it.
+CREATE FUNCTION audit_page_start(place bigint, below bigint, early timestamptz, late timestamptz, since timestamptz,
+                                 until timestamptz, of_kind text, size bigint)
+RETURNS bigint LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT number - 1 FROM audit_entries WHERE number BETWEEN place AND least(place + 4095, below - 1)
+        AND time >= greatest(early, since) AND time < late AND time <= until AND coalesce(last, time) >= since
+        AND coalesce(count, 1) > 0 AND (of_kind = '' OR audit_form(number, links) IN (
+            SELECT number FROM audit_forms WHERE kind = of_kind AND number BETWEEN place AND place + 4095))
+        ORDER BY number DESC OFFSET greatest(size - 1, 0) LIMIT 1);
+END $$;
+GRANT EXECUTE ON FUNCTION audit_page_start TO PUBLIC;
+
+DO $$ BEGIN
+    IF layout() = 'compact' THEN
+        EXECUTE replace(pg_get_functiondef('audit_search'::regproc),
+            $old$piece := format('stored BETWEEN %s AND %s', place,$old$,
+            $new$IF prefix = '' AND of_kind IN ('', 'write') THEN -- other kinds rarely fill a page from one block
+                above := greatest(above, audit_page_start(place, below, early, late, since, until, of_kind, size));
+            END IF;
+            piece := format('stored BETWEEN %s AND %s', greatest(place, above),$new$);
+    END IF;
+EXCEPTION WHEN insufficient_privilege THEN NULL; -- the role is not the owner, and searches only take longer
+END $$;
+
 SELECT pass_on_ownership();

@@ -559,6 +559,22 @@ static void test_reads_do_not_grow_with_age(void **state) {
     close_log(&log);
 }
 
+static void test_a_page_looks_up_only_its_own_texts(void **state) {
+    static const char lookups[] = "SELECT idx_scan FROM pg_stat_user_tables WHERE relname = 'audit_names'";
+    struct gs_buffer page = {0};
+    struct log log;
+    (void)state;
+    open_log(&log, "compact");
+    play_minute(&log, T0, true);
+    (void)count_reads(&log);
+    const long before = select_number(&log, lookups);
+    (void)ask(&log, &(struct gs_audit_query){.kind = -1, .until_ms = UINT64_MAX, .limit = 20}, &page);
+    (void)count_reads(&log);
+    assert_in_range(select_number(&log, lookups) - before, 20, 100);
+    gs_buffer_close(&page);
+    close_log(&log);
+}
+
 int main(void) {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_same_rows_and_pages),
@@ -568,6 +584,7 @@ int main(void) {
         cmocka_unit_test(test_an_open_snapshot_blocks_nothing),
         cmocka_unit_test(test_bytes_of_a_purchase),
         cmocka_unit_test(test_reads_do_not_grow_with_age),
+        cmocka_unit_test(test_a_page_looks_up_only_its_own_texts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
