@@ -92,7 +92,9 @@ int gs_audit_query_covered(const struct gs_service *service, const struct gs_pri
     gs_json_write_string(principal->subject.bytes, principal->subject.length, &page.subject);
     int error = 0;
     bool more = true;
-    scan.limit = SCAN_ENTRIES;
+    /* With only a path, nearly every entry is wanted, so the first scan reads the page and the entry after it. */
+    const bool starts_short = !principal->limited && !needs_reason && query->limit < SCAN_ENTRIES;
+    scan.limit = starts_short ? query->limit + 1 : SCAN_ENTRIES;
     gs_json_array(out, NULL);
     for (int i = 0; i < SCANS_MAX && more && error == 0; i++) {
         uint64_t next = 0;
@@ -101,6 +103,7 @@ int gs_audit_query_covered(const struct gs_service *service, const struct gs_pri
         bool fits = error == 0 && add_covered(&page, gs_slice_make(entries.bytes, entries.length), out);
         scan.before = fits ? next : page.last;
         more = fits && next != 0;
+        scan.limit = SCAN_ENTRIES;
     }
     gs_json_end_array(out);
     gs_buffer_close(&entries);
