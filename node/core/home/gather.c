@@ -19,6 +19,7 @@
 #include "node/core/state/cells.h"
 #include "node/core/state/erasure.h"
 #include "node/core/timers/timers.h"
+#include "node/core/waits/deadlines.h"
 #include "node/core/waits/waits.h"
 
 #include <stdio.h>
@@ -33,6 +34,7 @@ struct home {
     const struct gs_origin_state *holder; /* the origin to request it from; NULL: no request is needed */
     bool here;
     bool is_declined; /* the home is in use, and this region lags far behind (laggards.h) */
+    bool is_failing;  /* the holder is reachable, but cannot write */
     bool away;        /* the home is unavailable now */
     bool gone;        /* the home is not expected to become available soon */
     char why[160];    /* why the home is missing, for the error message */
@@ -106,6 +108,7 @@ static void check_holder(const struct gathering *gathering, const struct gs_orig
     if (!linked || core->mono_ms >= home->patience_mono_ms) {
         mark_unreachable(core, holder, home);
     } else if (failure != NULL) { /* the request still waits, because the failure may be brief */
+        home->is_failing = true;
         home->shown = gs_home_show_unreachable(core, holder);
         snprintf(home->why, sizeof home->why, "its home %s cannot write, because %s", holder->region, failure);
     }
@@ -214,8 +217,13 @@ static int locate_home(struct gathering *gathering, struct home *home) {
 }
 
 /* An unreachable holder may return shortly, because a broken link is reconnected at once. A client that has asked
- * for a long wait gives this region the time to catch up. */
+ * for a long wait gives this region the time to catch up. The wait for a failing holder ends before the deadline,
+ * whose rejection would blame this region's load. */
 static bool may_come(const struct gathering *gathering, const struct home *home) {
+    if (home->is_failing &&
+        gs_deadlines_is_missed(gathering->core, gathering->command, 2 * (uint64_t)GS_WAIT_RETRY_MS)) {
+        return false;
+    }
     if (home->is_declined) {
         return gathering->command->wait_ms > GS_HOME_WAIT_MS;
     }

@@ -192,6 +192,23 @@ class Deadlines(unittest.TestCase):
             rounds = len(deadlines)
             self.assertEqual((us.state("player/a"), us.state("t/first")), ({"n": 10 * rounds}, {"n": 2 * rounds}))
 
+    def test_a_failing_home_is_not_reported_as_load(self) -> None:
+        with Postgres() as database, Cluster(PROGRAM, [EU, US], start=False) as cluster:
+            eu, us = cluster
+            us.extra["DATABASE_URL"] = database.url()
+            cluster.start()
+            cluster.wait_linked()
+            put_schema(us, "player", {"writes": "home"})
+            wait_for("homes", lambda: all(n.call("GET", "/state/player/a/home").json.get("agreed") for n in cluster))
+            self.assertEqual(us.call_linked("PATCH", "/state/player/a", ADD).status, 200)
+            cluster.wait_converged()
+            database.stop()
+            wait_for("the failure", lambda: "cannot write" in eu.call("PATCH", "/state/player/a", ADD).json["detail"])
+            with WebSocket(eu.http_port, token(), timeout=60) as socket:
+                request = ("PATCH", "/state/player/a", ADD, {"Prefer": "deadline=3000", "Wait": "10000"})
+                responses = socket.pipeline(request, request)
+            self.assertEqual([response["body"]["code"] for response in responses], ["home_unreachable"] * 2, responses)
+
     def test_a_slow_store_gets_only_the_writes_that_it_can_take_in_time(self) -> None:
         """The burst needs at least 10 s of the store's time, which is in proportion to the bytes."""
         with Postgres() as database, Cluster(PROGRAM, [EU], DATABASE_URL=database.url()) as cluster:
