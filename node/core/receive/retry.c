@@ -138,7 +138,6 @@ int gs_held_retry(struct gs_core *core) {
             gs_held_remove(core, link);
         } else {
             link = &held->next;
-            error = 0;
         }
     }
     core->quarantine->look_at_releases = core->quarantine->look_at_releases && waits;
