@@ -221,15 +221,6 @@ void gs_sheet_close(struct gs_sheet *sheet) {
     *sheet = (struct gs_sheet){0};
 }
 
-int gs_sheet_rewind(struct gs_sheet *sheet) {
-    struct gs_sheet_row row;
-    int got = start(sheet);
-    while (got >= 0 && sheet->splitter.line <= sheet->last_header_line &&
-           (got = gs_sheet_split(&sheet->splitter, &row)) == 1) {
-    }
-    return got < 0 ? got : 0;
-}
-
 uint64_t gs_sheet_position(const struct gs_sheet *sheet) {
     return sheet->text.offset;
 }
@@ -262,6 +253,31 @@ static enum header_again compare_header(const struct gs_sheet *sheet, const stru
     return same == filled ? SAME_HEADER : OTHER_HEADER;
 }
 
+/* "-,-,-" is more probably a row of placeholders than a divider. */
+static bool may_be_placeholders(const struct gs_sheet_row *row) {
+    for (uint32_t i = 0; i < row->count; i++) {
+        if (row->cells[i].text.length >= 3) {
+            return false;
+        }
+    }
+    return gs_sheet_is_ruled(row);
+}
+
+int gs_sheet_rewind(struct gs_sheet *sheet) {
+    struct gs_sheet_row row;
+    uint64_t doubtful_line = 0; /* It is data if the header repeats after it. */
+    int got = start(sheet);
+    while (got >= 0 && sheet->splitter.line <= sheet->last_header_line &&
+           (got = gs_sheet_split(&sheet->splitter, &row)) == 1) {
+        if (row.line > sheet->header_line && may_be_placeholders(&row)) {
+            doubtful_line = row.line;
+        } else if (doubtful_line > 0 && sheet->lost_line == 0 && compare_header(sheet, &row) == SAME_HEADER) {
+            sheet->lost_line = doubtful_line;
+        }
+    }
+    return got < 0 ? got : 0;
+}
+
 /* True for a row to skip: an empty row, layout, or a header that repeats after a page break or concatenation. */
 static bool is_passed(struct gs_sheet *sheet, struct gs_sheet_row *row) {
     if (row->count == 0 || gs_sheet_is_comment(sheet, row)) {
@@ -275,11 +291,7 @@ static bool is_passed(struct gs_sheet *sheet, struct gs_sheet_row *row) {
         return false;
     }
     if (gs_sheet_is_ruled(row)) {
-        bool has_stroke = false; /* "-,-,-" is more probably a row of placeholders than a divider */
-        for (uint32_t i = 0; i < row->count && !has_stroke; i++) {
-            has_stroke = row->cells[i].text.length >= 3;
-        }
-        sheet->lost_line = sheet->lost_line == 0 && !has_stroke ? row->line : sheet->lost_line;
+        sheet->lost_line = sheet->lost_line == 0 && may_be_placeholders(row) ? row->line : sheet->lost_line;
         return true;
     }
     const bool is_heading = gs_sheet_is_heading(sheet, row);

@@ -131,13 +131,15 @@ class TableFiles(unittest.TestCase):
                  "price,ItemId\n5,2\n9,1\n", '[{"cost": 5, "itemId": 20}, {"cost": 9, "itemId": 30}]',
                  ",kind\naxe,sharp\n", "name,n\naxe,1\nTotal,1\n", "axe,1,2\nbow,5,6\n", "a,b,c\n-,-,-\n",
                  "item,price\n1,5\n3,6\n5,7\n", "Items\nlevel,level\n1,2\n", "# By Ada,draft\nid,n,n\na,1,2\n",
-                 "1,ID\n2,JP\n", "item,price\n10,5\n20,6\n30,7\n", "quest,xp\n900,5\n100,6\n"]
+                 "1,ID\n2,JP\n", "item,price\n10,5\n20,6\n30,7\n", "quest,xp\n900,5\n100,6\n",
+                 "id,price,name\n--,--,--\nid,price,name\nk3,205,axe\n"]
         right = ["level,xp,item_id\n1,0,2\n2,90,1\n", "xp,item_id\n0,axe\n100,bow\n300,cap\n", "name\nAda\nBob\n",
                  "zone,wave,n\n1,1,5\n1,2,6\n2,1,7\n", '[{"award": "a", "level": 1}, {"award": "b", "level": 2}]',
                  "name\naxe\nTotal\n", "level,1,2\n1,5,6\n", "Items,draft\nid,n\na,1\n",
                  "id,name:en:text\na,b\n", "level,1:number\n1,5\n",
                  "a,b,c\n'-,-,-\n'-,-,-\n", "ItemId,price\n", "UpgradeCost\n2\n3\n5\n",
-                 "# Items,draft\nid,n\na,1\n", "sep=;\nItems\nid;n\na;1\n", "id,a,,b,\n,min,max,min,max\nx,1,2,3,4\n"]
+                 "# Items,draft\nid,n\na,1\n", "sep=;\nItems\nid;n\na;1\n", "id,a,,b,\n,min,max,min,max\nx,1,2,3,4\n",
+                 "id,price\n--,--\nstring,int\nk3,205\n"]
         self.check_errors([(text, "return ctx.data(T)[args.id]", text in wrong) for text in wrong + right])
 
     def test_only_code_that_uses_the_ids_is_an_error(self) -> None:
