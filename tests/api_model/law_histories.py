@@ -176,11 +176,21 @@ def without_empty(document):
 
 
 def has_open_order(history):
-    """A PUT can insert beside an element that only its base has. The twin gets an operation, which cannot do that, so
-    it may order the concurrent insertions there differently. Both orders are right."""
+    """A PUT attaches an insertion to the elements of its base. The twin gets an operation, which attaches it to the
+    current elements, so it may order the concurrent insertions there differently. Both orders are right."""
     return any(step.base and history.is_separated(step) and any(edit["op"] == "place" for edit in step.edits) and
-               not set(step.base.document(REAL).get("list", [])) <= set(step.document(REAL).get("list", []))
+               step.base.document(REAL).get("list", []) != step.document(REAL).get("list", [])
                for step in history.steps)
+
+
+def settled_order(history, values):
+    """All elements, and the order of those that each region had seen inserted when the separation ended."""
+    placed = {edit["value"]: step for step in history.steps if step.slot < SEPARATED.stop
+              for edit in step.edits if edit["op"] == "place"}
+    return {"all": sorted(values), **{
+        region: [value for value in values if value in placed and
+                 (placed[value].region == region or not history.is_separated(placed[value]))]
+        for region in history.regions}}
 
 
 def visible(history, item):
@@ -189,7 +199,7 @@ def visible(history, item):
     if any(step.base for step in history.steps):
         state = without_empty(item["state"]) if item else {}
         if "list" in state and has_open_order(history):
-            state["list"] = sorted(state["list"])
+            state["list"] = settled_order(history, state["list"])
         return {} if state == {"stock": law_edits.INITIAL} else state
     return {"": "exists", **item["state"]} if item else {}
 

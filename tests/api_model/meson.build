@@ -13,6 +13,9 @@ endforeach
 # A PUT with an older base spared a restored amount, and the rollback reported no uncertainty.
 test('rollback_law_restored_amount', python3, suite: 'integration',
   args: [files('test_rollback_law.py'), globalstate_exe, '--seed', '581819', '--first', '707', '--histories', '1'])
+# A PUT with an empty base inserted concurrently with another region. The twin's order depends on the regions' keys.
+test('rollback_law_open_order', python3, suite: 'integration',
+  args: [files('test_rollback_law.py'), globalstate_exe, '--cluster', '--seed', '37', '--first', '539', '--histories', '1'])
 # Release 0.4 stored wrong rollbacks, which the current program must count correctly.
 foreach name, options : {'rollback_law_upgrade': ['--histories', '300'],
                          'rollback_law_upgrade_0_7': ['--histories', '300', '--release', '0.7.0'],
