@@ -72,7 +72,7 @@ struct gs_rerun {
     const struct gs_dot_map *real; /* the root of its real replica, before the current change */
     uint32_t spare_index;          /* the next index for a change that has no dot in the real history */
     bool depends;                  /* the result of gs_twin_add */
-    bool spares;                   /* the current change superseded less than its region had applied */
+    bool spares;                   /* the current change may have spared writes that its region had applied */
     bool was_created;              /* the event created the real aggregate, but only changes the twin */
 };
 

@@ -203,7 +203,9 @@ static bool has_spare_dot(const struct gs_cleared *node) {
 void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const struct gs_change *full,
                        const struct gs_change *recorded) {
     struct gs_cleared nodes[] = {node_of(change), node_of(full), node_of(recorded)};
-    run->spares = spares_any(&nodes[1], &nodes[2]) || spares_any(&nodes[2], &nodes[1]);
+    /* A removal spares nothing in the real history if all that its base lacked had been removed again. */
+    run->spares = spares_any(&nodes[1], &nodes[2]) || spares_any(&nodes[2], &nodes[1]) ||
+                  (run->event->may_have_base && change->kind == GS_OP_UNSET);
     if (run->event->may_have_base &&
         has_spare_dot(&nodes[0])) { /* the history does not show whether the base had that attempt */
         gs_twin_doubt(run->twin, &change->path, "older_base");

@@ -699,6 +699,18 @@ def stale_put_removes_newer_attempt(stage):
 
 
 @script
+def stale_put_removes_newer_element(stage):
+    """The real state equals the base again, so the PUT looks like one with a current base."""
+    stage.declare({"/list": {"type": "list"}})
+    stage.write(NAME, prepend(1))
+    base = stage.base()
+    stage.write(prepend(2))
+    deletion = stage.write(op("delete", "/list", index=0))
+    stage.call("PUT", stage.path, {"name": "ada"}, base)
+    expect(places_after(stage, deletion), [["/list", "older_base"]])
+
+
+@script
 def rollback_gives_stale_put_initial(stage):
     stage.declare({"/gold": {"type": "bounded_counter", "initial": 100}})
     stage.write(earn(1))
