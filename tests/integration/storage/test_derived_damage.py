@@ -131,7 +131,10 @@ class DerivedDamage(unittest.TestCase):
             self.spoil("globalstate.db", table)
             self.spoil("finder.db", "names")
             self.node.start()
-            self.node.write("crowd/all", GAIN)  # without a read, the index's writer meets the damage
+            answer = self.node.patch("crowd/all", GAIN)  # without a read, the index's writer meets the damage
+            if answer.status != 200:  # The writer had met it at the start, and the rebuild begins with a reload.
+                self.assertEqual((answer.json["code"], self.node.log().count("the history index is damaged")),
+                                 ("store_unavailable", number))
             wait_for(self.node.log, lambda: "rebuilding" in self.conditions() and
                      self.node.log().count("was damaged, and is being rebuilt") == number, 60, every=0.2)
             wait_for(self.read_past, lambda: self.read_past() == self.past, 60, every=0.2)
