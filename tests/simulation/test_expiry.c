@@ -949,9 +949,22 @@ static void test_seeded_postponements(void **state) {
 
 /* A checkpoint and a crash follow the postponement, before the validator has seen it. */
 static void test_a_checkpoint_forgets_no_postponement(void **state) {
-    (void)state;
-    style = DIRECT;
-    assert_true(run_postponing_world(sim_sessions_open(7099, 2, false)) > 0);
+    struct sim_world *world = *state;
+    const uint64_t at_ms = create(world);
+    sim_sessions_isolate(world, B, true);
+    accept_write(world, B, "[{'op':'expire','inSeconds':3600}]");
+    run_to(world, at_ms + 10000);
+    sim_sessions_isolate(world, B, false);
+    sim_run(world, 10000);
+    for (uint32_t i = 0; i < 100; i++) {
+        assert_int_equal(sim_session_write(world, A, "other", "[{'op':'increment','path':'/n','by':1}]"), 0);
+        sim_run(world, 100);
+    }
+    assert_int_equal(sim_session_write(world, A, "other", "[{'op':'unset','path':''}]"), 0);
+    for (uint32_t node = 0; node < NODES; node++) {
+        sim_sessions_restart(world, node);
+    }
+    assert_settles_to(world, "{'old-user':'ada'}");
 }
 
 #define WARM_AND_COLD(test)                                        \
@@ -1002,7 +1015,7 @@ int main(int argc, char **argv) {
         WARM_AND_COLD(test_a_new_incarnation_changes_no_expiring_session_unnoticed),
         cmocka_unit_test_setup_teardown(test_the_end_of_a_drain_causes_no_second_deletion, open_warm, close_world),
         WARM_AND_COLD(test_a_new_incarnation_ends_the_sessions_of_the_old_one),
-        cmocka_unit_test(test_a_checkpoint_forgets_no_postponement),
+        UNANNOUNCED(test_a_checkpoint_forgets_no_postponement),
         cmocka_unit_test(test_seeded_worlds),
         cmocka_unit_test(test_seeded_postponements),
     };
