@@ -203,7 +203,7 @@ static bool has_spare_dot(const struct gs_cleared *node) {
 void gs_rerun_restrict(struct gs_rerun *run, struct gs_change *change, const struct gs_change *full,
                        const struct gs_change *recorded) {
     struct gs_cleared nodes[] = {node_of(change), node_of(full), node_of(recorded)};
-    /* A removal spares nothing in the real history if all that its base lacked had been removed again. */
+    /* A removal with an older base looks current if the writes after that base had already been removed. */
     run->spares = spares_any(&nodes[1], &nodes[2]) || spares_any(&nodes[2], &nodes[1]) ||
                   (run->event->may_have_base && change->kind == GS_OP_UNSET);
     if (run->event->may_have_base &&
