@@ -30,14 +30,16 @@ def download(what: str, folder: Path) -> Iterator[None]:
 
 
 def libcurl(cache: Path) -> Path:
-    """Returns the prefix of conda-forge's libcurl for Windows, which was built with Microsoft's compiler."""
+    """Returns the prefix of conda-forge's libcurl for Windows, which was built with Microsoft's compiler.
+
+    Its pkg-config file names the import library of zlib, which the package libcurl does not install."""
     folder = cache / "libcurl"
     if not (folder / "complete").exists():
         if not shutil.which("micromamba"):
             host.unavailable(SYSTEM, "this machine lacks micromamba, which downloads libcurl for Windows")
         with download("libcurl", folder):
             run("micromamba", "create", "--yes", "--prefix", folder, "--platform", "win-64", "--override-channels",
-                "--channel", "conda-forge", "libcurl=8", CONDA_OVERRIDE_WIN="10")
+                "--channel", "conda-forge", "libcurl=8", "zlib", CONDA_OVERRIDE_WIN="10")
     return folder / "Library"
 
 
