@@ -200,9 +200,10 @@ static bool lacks_removed(struct search *search, const struct gs_cleared *node, 
     if (depth == 0 || node->type == GS_TYPE_LEADERBOARD || (depth == 1 && gs_expiry_is_at(&path))) {
         return false;
     }
-    const struct gs_field *own = find_alive(search->twin, &path, node->type);
-    const struct gs_field *other = find_alive(search->reference, &path, node->type);
-    if (other != NULL && is_counter(node->type)) {
+    const int type = (int)node->type;
+    const struct gs_field *own = find_alive(search->twin, &path, type);
+    const struct gs_field *other = find_alive(search->reference, &path, type);
+    if (other != NULL && is_counter(type)) {
         const gs_wide gain = read_amount(other, 0) - read_amount(own, 0);
         search->lack->overwrites |= gain < 0;
         if (gain > 0) {

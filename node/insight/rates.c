@@ -6,7 +6,7 @@ const struct gs_rate_steps gs_rate_steps[GS_WINDOW_COUNT] = {
     {.ms = 3600 * 1000, .kept = GS_RATES_LONG, .season = 24},
 };
 
-static const uint32_t *steps_of(const struct gs_rates *rates, int window) {
+static const uint32_t *steps_of(const struct gs_rates *rates, enum gs_window window) {
     const uint32_t *const steps[] = {rates->minute, rates->hour, rates->day};
     return steps[window];
 }

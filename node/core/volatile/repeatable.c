@@ -44,7 +44,7 @@ int gs_volatile_check_repeatable(const struct gs_write *write, struct gs_problem
                 return gs_problem_set(problem, GS_EVOLATILE, "Idempotency-Key",
                                       "the aggregate is volatile, so a retry is executed again, and \"%s\"%s (%s/%u) "
                                       "is not idempotent: send the write without a key",
-                                      gs_op_name(change->ops[j].kind), why,
+                                      gs_op_name((int)change->ops[j].kind), why,
                                       change->prefix != NULL ? change->prefix : "", (unsigned)j);
             }
         }
