@@ -13,6 +13,7 @@ the kernel does (`setpriv --pdeathsig`) when this process itself is killed. The 
 node as its parent, so nodes are started from the main thread only.
 """
 import atexit, contextlib, os, re, shutil, signal, subprocess, sys, tempfile, threading
+import time
 
 from support import builders, failures
 from support.http_client import SECRET, Client, token
@@ -308,7 +309,7 @@ class Cluster:
         try:
             self.nodes = {region: node_type(self, region) for region in regions}
             self.write(self.trust_file, "".join(node.trust_line + "\n" for node in self))
-            self.write(self.token_file, token() + "\n")
+            self.write(self.token_file, token(exp=int(time.time()) + 86400) + "\n")  # outlasts the longest test
             for node in self:
                 node.seeds = [self.address(node, peer) for peer in self if peer is not node]
             if start:
