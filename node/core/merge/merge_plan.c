@@ -189,6 +189,7 @@ static int follow_past(const struct gs_core *core, const struct gs_import_note *
 }
 
 static void add_run(struct gs_merged_runs *runs, struct gs_merged_run *items, const struct source *source) {
+    GS_ASSERT(items != NULL && runs->items == items);
     struct gs_merged_run *last = runs->count > 0 ? &items[runs->count - 1] : NULL;
     if (last != NULL && gs_origin_equal(&last->origin, &source->original.origin) &&
         last->first_seq + last->count == source->original.seq) {
