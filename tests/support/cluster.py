@@ -12,8 +12,7 @@ Nothing outlives the test: the context kills what it started, an exit handler do
 the kernel does (`setpriv --pdeathsig`) when this process itself is killed. The kernel counts the thread that started a
 node as its parent, so nodes are started from the main thread only.
 """
-import atexit, contextlib, os, re, shutil, signal, subprocess, sys, tempfile, threading
-import time
+import atexit, contextlib, os, re, shutil, signal, subprocess, sys, tempfile, threading, time
 
 from support import builders, failures
 from support.http_client import SECRET, Client, token
