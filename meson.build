@@ -20,6 +20,14 @@ add_project_arguments(
   '-D_XOPEN_SOURCE=700',
   language: 'c',
 )
+if cc.get_id() == 'clang' # These warnings reject idioms that GCC accepts.
+  add_project_arguments(
+    '-Wno-enum-compare-conditional', '-Wno-enum-float-conversion', '-Wno-format-nonliteral', '-Wno-format-zero-length',
+    '-Wno-missing-field-initializers', '-Wno-missing-format-attribute', '-Wno-string-concatenation',
+    '-Wno-string-conversion',
+    language: 'c',
+  )
+endif
 if get_option('b_sanitize') != 'none'
   add_project_arguments('-fno-sanitize-recover=all', language: 'c')
 endif

@@ -8,14 +8,8 @@ from platforms import host, sysroot
 from platforms.host import ROOT, run
 
 TRIPLET = "aarch64-linux-gnu"
-# Debian and conda-forge have no GCC 16 for this target, so Clang builds it. These of its warnings reject idioms that
-# GCC accepts, and that do not depend on the architecture. All other warnings are errors.
-ACCEPTED = ["enum-compare-conditional", "enum-float-conversion", "format-nonliteral", "format-zero-length",
-            "missing-field-initializers", "missing-format-attribute", "string-concatenation", "string-conversion"]
-CROSS_FILE = """[built-in options]
-c_args = {warnings}
-
-[binaries]
+# Debian and conda-forge have no GCC 16 for this target, so Clang builds it.
+CROSS_FILE = """[binaries]
 c = ['ccache', 'clang-22', '--target={triplet}', '--sysroot={root}']
 ar = '{triplet}-ar'
 strip = '{triplet}-strip'
@@ -38,7 +32,7 @@ def build(folder: Path, cache: Path) -> Path:
     host.require("arm64", "clang-22", f"{TRIPLET}-gcc", "qemu-aarch64", "ccache")
     root = sysroot.create("arm64", cache)
     cross_file, launcher = folder / "cross.ini", folder / "emulated"
-    text = CROSS_FILE.format(triplet=TRIPLET, root=root, warnings=[f"-Wno-{name}" for name in ACCEPTED])
+    text = CROSS_FILE.format(triplet=TRIPLET, root=root)
     settings = {"CCACHE_DIR": str(cache / "ccache"), "CCACHE_NOHASHDIR": "1", "CCACHE_DEPEND": "1",
                 "CCACHE_IGNOREOPTIONS": "", "CC_LD": "bfd"}
     if not (folder / "build.ninja").exists() or cross_file.read_text(encoding="utf-8") != text:
